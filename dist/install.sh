@@ -12,6 +12,8 @@ program=/usr/bin/router-hosts
 was_enabled=/etc/router-hosts/was-enabled
 # shellcheck source=/dev/null
 . ./withdraw.sh
+# shellcheck source=/dev/null
+. ./unfinished-migration.sh
 
 if [ -e /etc/openwrt_release ]; then
     system=openwrt
@@ -74,6 +76,7 @@ install_files() {
         echo "this binary does not run here: a machine of the type $(uname -m) needs another package" >&2
         exit 1
     fi
+    refuse_unfinished_migration "$program" || exit 1
     # An earlier version may have pages that this one lacks.
     rm -rf /usr/share/doc/router-hosts/docs
     (cd files && find . -type f) | while read -r file; do

@@ -139,7 +139,7 @@ pack_tar_gz() {
     install -m 755 dist/signal-hook.sh "$work/tar/signal-hook.sh"
     install -m 755 dist/purge.sh "$work/tar/purge.sh"
     install -m 644 dist/openwrt/old-hook.sh "$work/tar/old-hook.sh"
-    install -m 644 dist/withdraw.sh "$work/tar/withdraw.sh"
+    install -m 644 dist/withdraw.sh dist/unfinished-migration.sh "$work/tar"
     cp -a "$tree" "$work/tar/files"
     archive "$work/tar" --transform="s,^\.,$name," | compressed >"$out/$name.tar.gz"
 }
@@ -186,6 +186,7 @@ END
     # The unit has to be gone before the service starts again.
     { cat dist/own-unit.sh && tail -qn +2 dist/signal-hook.sh dist/withdraw.sh dist/debian/postinst; } >"$deb/DEBIAN/postinst"
     sed '1r dist/withdraw.sh' dist/debian/prerm >"$deb/DEBIAN/prerm"
+    sed '1r dist/unfinished-migration.sh' dist/debian/preinst >"$deb/DEBIAN/preinst"
     # dpkg runs it when the files of the package are gone, so it has to contain this.
     sed 1d dist/purge.sh >>"$deb/DEBIAN/postrm"
     (cd "$deb" && find usr -type f -exec md5sum {} + | LC_ALL=C sort -k 2) >"$deb/DEBIAN/md5sums"

@@ -19,7 +19,10 @@ fn a_script_needs_the_option_and_a_terminal_is_asked_once() {
     assert!(refusal.contains("`--move`"), "{refusal}");
     let fixed = client.line("host delete tv.lan --move");
     let refusal = fixed.refused(3, "FOLLOWED_NAME").message;
-    assert!(refusal.contains("--allow-edits --router gw`"), "{refusal}");
+    assert!(
+        refusal.contains("--entries follow --router gw`"),
+        "{refusal}"
+    );
     asks_once(&client, update, "n\n", 130);
     let file = cluster.scratch("apps.hosts");
     fs::write(&file, "10.0.0.19 apps.lan\n").unwrap();

@@ -11,7 +11,7 @@ make_moved() (
     printf '%s\n' host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan host-record=tv.lan,10.0.0.8 >/etc/dnsmasq.d/home.conf
     systemctl restart dnsmasq
     router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect
-    router-hosts dns follow --allow-edits --yes
+    router-hosts dns follow --entries follow
 
     until router-hosts host update nas.lan --ip 10.0.0.17 --move; do sleep 0.1; done
     until router-hosts explain nas.lan -f table | grep -q 'disabled.*10.0.0.7'; do sleep 0.1; done

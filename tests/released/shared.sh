@@ -67,7 +67,7 @@ share_pihole() {
     pihole-FTL --config dns.hosts '["192.168.7.10 nas.lan", "192.168.7.30 tv.lan"]'
     systemctl restart pihole-FTL
     until dig @127.0.0.1 pi.hole; do sleep 0.1; done
-    router-hosts migrate --share --yes
+    router-hosts dns connect --apply
 
     # Without its marker, the list is a copy.
     pihole-FTL --config dns.hosts '["192.168.7.11 nas.lan"]'
@@ -87,7 +87,7 @@ share_adguard() {
     ip netns exec shed AdGuardHome -c /run/adguard &
     adguard=$!
     until rewrites add --json '{"domain": "*.apps.lan", "answer": "192.168.7.60"}'; do sleep 0.1; done
-    router-hosts migrate --url $url --login-file /run/login --yes
+    router-hosts dns follow --url $url --login-file /run/login --yes
     router-hosts record add out.lan CNAME example.org
     until rewrites list | grep -q out.lan; do sleep 0.1; done
 

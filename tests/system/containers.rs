@@ -4,7 +4,7 @@
 
 mod following;
 mod host;
-mod migration;
+mod pi_hole_lists;
 mod shapes;
 mod terminal;
 mod unbound;
@@ -173,17 +173,6 @@ fn has_reservation(host: &Host) {
     );
 }
 
-/// Migrates both followed Pi-holes, and gives them their entries back, in reverse order.
-#[track_caller]
-fn migrate_and_undo(hosts: &[Host; 2], program: &str) {
-    for host in hosts {
-        host.run(&format!("{program} migrate --yes"));
-    }
-    for host in hosts.iter().rev() {
-        host.run(&format!("{program} migrate --undo --yes"));
-    }
-}
-
 /// Pi-hole has only what the user has given it.
 #[track_caller]
 fn is_as_before(switch: &Switch, host: &Host, lines: &[&str]) {
@@ -243,7 +232,6 @@ fn the_package_connects_pi_hole_as_the_guide_says() {
     holder.in_project("docker compose start");
     is_healthy(attic, "router-hosts");
 
-    migrate_and_undo(&hosts, "router-hosts");
     cellar.run(&format!(
         "router-hosts vip remove {VIP} --force; router-hosts cluster leave --yes --drop-names"
     ));
@@ -314,7 +302,6 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
     has_each_kind(&switch, &cellar.address);
     attic.until(&format!("ls {PROJECT}/router-hosts/backups/*"));
 
-    migrate_and_undo(&hosts, IN_IMAGE);
     attic.run(&format!("{IN_IMAGE} cluster remove cellar --yes"));
     cellar.until("docker logs router-hosts 2>&1 | grep 'a restart would not help'");
     assert_eq!(

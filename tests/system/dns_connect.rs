@@ -8,7 +8,7 @@ mod lan_address;
 mod leaving;
 mod moving_in;
 mod obstacles;
-mod openwrt_migration;
+mod openwrt_entries;
 pub(crate) mod pihole;
 mod records;
 mod removal;
@@ -401,7 +401,7 @@ fn other_resolvers_are_found_by_their_processes() {
     machine.run("touch /etc/openwrt_release; mkdir -p /etc/init.d; echo procd_add_jail >/etc/init.d/adguardhome");
     machine.fails(
         &format!("{APPLY} adguard"),
-        &["cannot follow the hosts file", "router-hosts migrate"],
+        &["cannot follow the hosts file", "router-hosts dns follow"],
     );
 }
 

@@ -1,7 +1,9 @@
 //! A cluster follows the own entries of real resolvers: A and B are followed, and C is blank.
 
+mod changed_answers;
 mod consent;
 mod job;
+mod large;
 mod lines;
 mod moving;
 mod other_resolvers;
@@ -25,7 +27,7 @@ fn a_changed_address_arrives_while_the_files_keep_changing_but_only_once_it_is_a
     a.run("mkdir /etc/names; echo 10.0.0.7 nas.lan >/etc/names/nas");
     deploy(&a, "addn-hosts=/etc/names");
     form(&a, &[]);
-    a.run("router-hosts dns follow --yes");
+    a.run("router-hosts dns follow --entries read-only");
 
     // No two readings are equal. The cluster takes none of these entries, so no hook reloads dnsmasq.
     a.run(
@@ -251,7 +253,7 @@ fn a_boot_with_a_generated_hosts_file_deletes_no_name_and_an_undo_lasts() {
         printf '%s\n' '# manage_etc_hosts' '10.0.0.8 tv.lan' '10.0.0.9 pc.lan' | tee {template} >>/etc/hosts
         echo 10.0.0.7 nas.lan >>/etc/hosts; systemctl restart dnsmasq"
     ));
-    a.run("router-hosts dns follow --yes");
+    a.run("router-hosts dns follow --entries read-only");
 
     a.run(&format!(
         "systemctl stop router-hosts; sed -i /pc.lan/d {template}; cat {template} >/etc/hosts
@@ -280,7 +282,7 @@ fn a_replacement_prints_the_command_that_follows_again() {
     deploy(&a, A);
     let c = with_dnsmasq(&switch, "c", 13);
     form(&c, &[&a]);
-    a.run("router-hosts dns follow --yes");
+    a.run("router-hosts dns follow --entries read-only");
 
     until_two_machines(&c);
     let new = with_dnsmasq(&switch, "new", 12);
@@ -296,7 +298,7 @@ fn a_replacement_prints_the_command_that_follows_again() {
     );
 
     deploy(&new, A);
-    new.run("router-hosts dns follow --yes");
+    new.run("router-hosts dns follow --entries read-only");
     deploy(&new, "host-record=nas.lan,10.0.0.8");
     until_addresses(&c, "nas.lan files.lan", "10.0.0.8");
 }

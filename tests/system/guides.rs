@@ -54,23 +54,6 @@ fn one_machine_gives_a_router_its_names() {
 }
 
 #[test]
-fn the_entries_of_a_dnsmasq_move_in() {
-    let switch = lan();
-    let attic = machine(&switch, "attic", 11);
-    let mut guide = Guide::open("start/migrate.md");
-    let settings = guide.block("## The example");
-    attic.run(&format!(
-        "cat >/etc/dnsmasq.d/home.conf <<'END'\n{settings}END
-        systemctl restart dnsmasq; router-hosts cluster init --connect --entries leave"
-    ));
-    let machines = [("attic", &attic), ("laptop", &switch.machine)];
-    for heading in ["## Move the entries", "## Check the result", "## Go back"] {
-        guide.follow(heading, &machines);
-    }
-    guide.end();
-}
-
-#[test]
 fn the_entries_of_a_dnsmasq_are_followed() {
     let switch = lan();
     let attic = machine(&switch, "attic", 11);

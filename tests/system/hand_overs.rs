@@ -116,7 +116,6 @@ fn until_released(machine: &Machine) {
 
 with_each_resolver!(
     a_followed_name_says_where_it_lives_and_can_be_taken_over,
-    a_migration_keeps_the_names_and_its_undo_follows_them_again,
     the_clean_up_after_an_import_loses_no_name,
     switching_off_keeps_the_names_and_leaves_no_key_that_an_earlier_version_rejects,
     a_machine_that_leaves_keeps_each_name_once_and_so_does_the_cluster,
@@ -165,34 +164,6 @@ fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver)
     cellar.run("router-hosts host update nas.lan@192.168.1.8 --comment mine");
 }
 
-fn a_migration_keeps_the_names_and_its_undo_follows_them_again(resolver: Resolver) {
-    let home = Home::boot(resolver);
-    let Home { attic, cellar, .. } = &home;
-    let followed = attic.run(FOLLOWED);
-    attic.run("router-hosts migrate --dry-run");
-    assert_eq!(attic.run(FOLLOWED), followed);
-
-    attic.run("router-hosts migrate --yes");
-    assert_eq!(attic.run(FOLLOWED), "0\n");
-    attic.run("router-hosts migrate --undo --yes");
-    assert_eq!(
-        attic.run(&format!("cat {}", resolver.file())),
-        resolver.text(ENTRIES)
-    );
-    assert_eq!(attic.run(FOLLOWED), followed);
-    until_names(cellar);
-
-    attic.run("router-hosts migrate --yes");
-    home.deploy_and_settle("local=/lan/\n");
-    assert_eq!(cellar.run(ANSWERS).trim(), EXPECTED);
-    until_names(attic);
-
-    // The old file revives no name that a user has deleted since.
-    cellar.run("router-hosts host delete tv.lan");
-    home.deploy(ENTRIES, "third.lan");
-    assert_eq!(cellar.run("dig @127.0.0.1 +short tv.lan"), "");
-}
-
 fn the_clean_up_after_an_import_loses_no_name(resolver: Resolver) {
     let home = Home::boot(resolver);
     let followed = home.attic.run(FOLLOWED);
@@ -230,15 +201,17 @@ fn switching_off_keeps_the_names_and_leaves_no_key_that_an_earlier_version_rejec
     );
     until_names(&cellar);
 
-    attic.fails("router-hosts dns follow", &["without a terminal"]);
-    assert_eq!(changed("--yes"), true);
+    assert_eq!(changed("--entries read-only"), true);
     cellar.fails("router-hosts host delete tv.lan", &["lives in"]);
 
     // A disconnected resolver is not followed.
     attic.run("router-hosts dns connect --undo");
     until_released(&cellar);
     until_names(&cellar);
-    attic.fails("router-hosts dns follow --yes", &["dns connect --apply"]);
+    attic.fails(
+        "router-hosts dns follow --entries read-only",
+        &["dns connect --apply"],
+    );
 }
 
 fn a_machine_that_leaves_keeps_each_name_once_and_so_does_the_cluster(resolver: Resolver) {
@@ -332,84 +305,13 @@ fn a_removed_machine_leaves_its_names(resolver: Resolver) {
 }
 
 #[test]
-fn a_migration_revives_no_name_whose_deletion_is_not_followed_yet() {
-    let home = Home::boot(Resolver::Dnsmasq);
-    let Home { attic, cellar, .. } = &home;
-    let entries = "local=/lan/\naddn-hosts=/etc/more\nhost-record=nas.lan,192.168.1.8\n";
-    home.resolver.deploy(attic, entries);
-    attic.fails("router-hosts migrate --yes", &["/etc/more: it is missing"]);
-    until_address(attic, "tv.lan", "");
-
-    attic.run("touch /etc/more; router-hosts migrate --yes");
-    for machine in [attic, cellar] {
-        until_address(machine, "nas.lan tv.lan", "192.168.1.8");
-    }
-}
-
-#[test]
-fn an_undo_compares_the_answers_after_following_has_begun_again() {
-    let resolver = Resolver::Dnsmasq;
-    let switch = Switch::boot();
-    let attic = machine(resolver, &switch, "attic", 11);
-    resolver.deploy(&attic, ENTRIES);
-    attic.run("router-hosts init --entries read-only; router-hosts migrate --yes");
-
-    // The report has the result of the comparison.
-    let at_report = attic.run(&format!(
-        "router-hosts migrate --undo --yes -f table | {{ read -r line; {FOLLOWED}; cat >/dev/null; }}"
-    ));
-    assert_ne!(at_report, "0\n");
-}
-
-#[test]
-fn an_undo_takes_its_claim_from_the_rows_that_another_resolver_has_adopted() {
-    let home = Home::boot(Resolver::Dnsmasq);
-    let Home { attic, cellar, .. } = &home;
-    let text = "local=/lan/\nhost-record=tv.lan,192.168.1.7\naddress=/apps.lan/192.168.1.9\n";
-    home.resolver.deploy(cellar, text);
-    cellar.run("router-hosts dns follow --yes");
-    attic.run("router-hosts migrate --yes");
-    cellar.run("router-hosts migrate --yes; router-hosts migrate --undo --yes");
-    attic.run("router-hosts host list -f csv | grep resolver=cellar | grep migrated-attic");
-
-    attic.run("router-hosts migrate --undo --yes");
-    let rows = attic.run("router-hosts host list -f csv; router-hosts record list -f csv");
-    assert!(!rows.contains("migrated-"), "{rows}");
-    attic.fails("router-hosts host delete tv.lan", &["resolver on cellar"]);
-    until_names(cellar);
-    home.deploy_and_settle("local=/lan/\n");
-    until_address(attic, "tv.lan wiki.apps.lan", "192.168.1.7\n192.168.1.9");
-}
-
-#[test]
-fn an_undo_keeps_the_imported_rows_that_another_resolver_has_adopted() {
-    let resolver = Resolver::Dnsmasq;
-    let switch = Switch::boot();
-    let attic = machine(resolver, &switch, "attic", 11);
-    resolver.deploy(&attic, ENTRIES);
-    attic.run("router-hosts init --connect --entries leave; router-hosts migrate --yes");
-    let cellar = machine(resolver, &switch, "cellar", 12);
-    resolver.deploy(&cellar, "local=/lan/\nhost-record=tv.lan,192.168.1.7\n");
-    join(&cellar, &attic, "", "--entries read-only");
-
-    let shown = attic.run("router-hosts migrate --undo --yes -f table 2>&1");
-    assert!(
-        shown.contains("keeps tv.lan for a followed resolver"),
-        "{shown}"
-    );
-    attic.fails("router-hosts host delete tv.lan", &["resolver on cellar"]);
-    until_address(&cellar, "nas.lan", "");
-    until_names(&attic);
-}
-
-#[test]
 fn sharing_the_list_of_a_followed_pi_hole_moves_nothing_else() {
     let switch = Switch::boot();
     for (number, setup) in [
         (11, "router-hosts init --entries follow"),
         (
             12,
-            "router-hosts init --entries read-only; router-hosts migrate --entries follow --yes",
+            "router-hosts init --entries read-only; router-hosts dns follow --entries follow",
         ),
     ] {
         let attic = switch.add_machine(number);
@@ -422,7 +324,7 @@ fn sharing_the_list_of_a_followed_pi_hole_moves_nothing_else() {
         until_address(&attic, "nas.lan", "192.168.1.8");
         attic.run(setup);
         attic.run("grep files.lan,nas.lan /etc/pihole/pihole.toml");
-        attic.fails("router-hosts record delete files.lan CNAME", &["lives in"]);
+        attic.run("router-hosts record list -f csv | grep files.lan | grep applied-by:resolver");
 
         attic.run("router-hosts host update nas.lan --ip 192.168.1.18");
         attic.until("dig @127.0.0.1 +short files.lan | xargs | grep -x 'nas.lan. 192.168.1.18'");

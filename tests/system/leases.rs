@@ -95,16 +95,7 @@ duid 00:03:00:01:02:00:00:00:00:09
         systemctl restart dnsmasq"
     ));
     attic.init();
-    // As an alias, the CNAME would lose the IPv6 address of its device.
-    let said = attic
-        .machine
-        .run("router-hosts migrate --yes -f table 2>&1");
-    assert!(
-        said.contains("telly.lan") && said.contains("fd00::102"),
-        "{said}"
-    );
     assert_eq!(attic.dig("telly.lan AAAA"), "tv.lan. fd00::102");
-    attic.machine.run("router-hosts migrate --undo --yes");
     attic.machine.until("router-hosts lease keep tv");
     attic
         .machine

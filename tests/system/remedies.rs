@@ -221,7 +221,7 @@ fn a_left_over_line_of_a_hosts_file_is_one_problem_with_one_remedy() {
     let only = new_box(&switch, 11);
     only.run(
         "router-hosts init --connect --entries leave
-        router-hosts dns follow --yes
+        router-hosts dns follow --entries read-only
         router-hosts host add nas.lan 10.0.0.18 --alias files.lan --wait=answering
         echo 10.0.0.8 nas.lan files.lan >>/etc/hosts; systemctl restart dnsmasq",
     );
@@ -499,24 +499,15 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
 }
 
 #[test]
-fn the_status_names_a_killed_migration_and_both_ways_out_of_a_contradiction() {
+fn the_status_names_both_ways_out_of_a_contradiction() {
     let switch = Switch::boot();
     let only = node(&switch, 11, None, "--connect --entries leave");
-    only.run(
-        "echo '192.168.1.30 tv.lan' >>/etc/hosts; systemctl restart dnsmasq
-        router-hosts migrate --yes &
-        until [ -e /etc/router-hosts/.unfinished-migration ]; do kill -0 $!; done
-        kill -KILL $!; wait; rm -f /etc/router-hosts/migration/*.tmp",
-    );
-    Printed::of("MigrationUnfinished", "is unfinished", &[&only]).ends_it();
-
+    only.run("router-hosts host add tv.lan 192.168.1.30 --wait");
     only.run("echo '192.168.1.31 tv.lan' >>/etc/hosts; systemctl restart dnsmasq");
     let update = "router-hosts host update tv.lan --ip 192.168.1.31";
-    for command in ["status", "migrate --dry-run"] {
-        only.until(&format!(
-            "router-hosts {command} | grep -F '{update}`; otherwise delete that'"
-        ));
-    }
+    only.until(&format!(
+        "router-hosts status | grep -F '{update}`; otherwise delete that'"
+    ));
     only.run(update);
     only.until(r#"router-hosts status | grep '"verdict": "healthy"'"#);
 }
@@ -532,9 +523,12 @@ fn the_status_names_the_line_that_answers_a_deleted_wildcard() {
     let warned = machine.run("router-hosts record delete '*.example.com' A -f table 2>&1");
     assert!(warned.contains("/etc/dnsmasq.d/own.conf:1"), "{warned}");
 
-    Printed::of("DeletedNameAnswered", "own.conf:1: address=", &[&machine])
-        .confirmed()
-        .ends_it();
+    machine.until("router-hosts status -f json | grep 'own.conf:1: address=.*delete that entry'");
+    machine.run(": >/etc/dnsmasq.d/own.conf; systemctl restart dnsmasq");
+    machine.until(&script::lacks(
+        "router-hosts status -f json",
+        "DELETED_NAME_ANSWERED",
+    ));
     let answers = machine.run("dig @127.0.0.1 +short example.com x.example.com");
     assert_eq!(answers, "10.0.0.9\n");
 }

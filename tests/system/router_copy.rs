@@ -4,11 +4,10 @@ mod disabling;
 mod disturbance;
 mod following;
 mod luci;
-mod migration;
 mod one_verdict;
+mod own_entries;
 mod records;
 mod settings;
-mod two_migrations;
 mod upstream;
 mod wildcards;
 

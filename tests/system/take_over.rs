@@ -145,7 +145,7 @@ fn one_command_on_each_new_box_brings_back_a_lost_home() {
 }
 
 #[test]
-fn a_migration_after_a_restore_names_the_rules_of_the_lost_resolver() {
+fn a_connection_after_a_restore_names_the_rules_of_the_lost_resolver() {
     let switch = Switch::boot();
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let nas = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
@@ -165,9 +165,8 @@ fn a_migration_after_a_restore_names_the_rules_of_the_lost_resolver() {
         "echo host-record=tv.lan,10.0.0.8 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
         router-hosts init --restore {nas}/home.backup --no-connect"
     ));
-    let printed = new.run("router-hosts migrate --yes 2>&1");
-    let note = format!("rules of the old machine n11, add them: {rule}");
-    assert!(printed.contains(&note), "{printed}");
+    let printed = new.run("router-hosts dns connect --apply 2>&1");
+    assert!(printed.contains(rule), "{printed}");
 }
 
 #[test]

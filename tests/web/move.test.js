@@ -68,7 +68,7 @@ scenario('a followed name moves after one question, and one that cannot says whe
   assert.equal(await row(page, 'tv.moved.lan').getByTitle('Edit in place').count(), 0);
   await typeNewName(page, 'tv.moved.lan', '10.8.3.15');
   await link(page, 'edit it there').click();
-  await sees(page, 'router-hosts dns follow --allow-edits --router gw');
+  await sees(page, 'router-hosts dns follow --entries follow --router gw');
   assert.equal(await field(page, 'Address').count(), 0);
   await screenshot(page, 'a name that cannot move');
 

@@ -16,7 +16,7 @@ pub use announced::{ipv6_warning, probe_result, server_list};
 pub use internet::try_internet;
 pub use lost_dhcp::{find_lost_dhcp, unserved_static_leases};
 pub use router_loss::{completing_routers, short_name_warning, short_name_warnings};
-pub use unshared::migration_advice;
+pub use unshared::unshared_advice;
 
 use dhcp_servers::DhcpServers;
 use diagnosis::dns::{Judgement, Kind, Machine};

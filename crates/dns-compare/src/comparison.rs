@@ -26,15 +26,6 @@ pub struct Comparison {
     pub sample: Option<Sample>,
     /// The harmful differences, the worst first.
     pub differences: Vec<Difference>,
-    /// The harmful differences from connecting the resolver before the change. They outlast an undo of the change.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub connection_differences: Vec<Difference>,
-    /// As those, for names that have other data in the cluster.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub cluster_differences: Vec<Difference>,
-    /// How many answers are known from before connecting, if the resolver gave only a part of them then.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub saved_before_connecting: Option<usize>,
 }
 
 /// The part of the questions that was asked.
@@ -58,12 +49,7 @@ pub struct Difference {
 }
 
 impl Comparison {
-    /// The number of harmful differences, including those from connecting.
-    pub const fn difference_count(&self) -> usize {
-        self.differences.len() + self.connection_differences.len() + self.cluster_differences.len()
-    }
-
-    /// Whether the change itself has made no harmful difference.
+    /// Whether the change has made no harmful difference.
     pub const fn is_same(&self) -> bool {
         self.differences.is_empty()
     }
@@ -72,9 +58,9 @@ impl Comparison {
 impl fmt::Display for Comparison {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let answers = counted(self.compared, "answer");
-        let differences = counted(self.difference_count(), "difference");
+        let differences = counted(self.differences.len(), "difference");
         write!(out, "Compared {answers} before and after: {differences}")?;
-        if self.difference_count() == 0 && self.harmless > 0 {
+        if self.is_same() && self.harmless > 0 {
             out.write_str(" that harms a device")?;
         }
         out.write_str(".")?;
@@ -89,13 +75,6 @@ impl fmt::Display for Comparison {
             write!(
                 out,
                 " {questions} had no answer before the change, and could not be compared."
-            )?;
-        }
-        if let Some(count) = self.saved_before_connecting {
-            let saved = counted(count, "answer");
-            write!(
-                out,
-                " Connecting may have changed more: {saved} could be saved before it."
             )?;
         }
         for (change, names) in &self.harmless_changes {

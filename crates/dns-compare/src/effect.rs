@@ -62,10 +62,6 @@ pub(crate) enum Outcome {
     /// A reply is missing, and the other one shows no harm.
     Unknown,
     Differs(Effect),
-    /// The connection, which preceded the change, has made the difference.
-    DiffersByConnection(Effect),
-    /// The same, because the cluster has other data for the name.
-    DiffersByCluster(Effect),
 }
 
 /// `addresses` are the present answers for A and AAAA of the same name.

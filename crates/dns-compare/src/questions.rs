@@ -131,28 +131,6 @@ impl Questions {
         }
     }
 
-    /// Adds the name of a DHCP lease, in its short and full forms.
-    pub fn add_lease(&mut self, name: &str) {
-        let mut line = LineQuestions {
-            all: &mut self.all,
-            words: &Words::default(),
-            origin: self.origins.len(),
-        };
-        line.add(name, &[RecordType::A], Priority::Defined);
-        for domain in &self.domains {
-            line.add(
-                &format!("{name}.{domain}"),
-                &[RecordType::A],
-                Priority::Common,
-            );
-        }
-        self.origins.push(Origin {
-            file: LEASES.to_owned(),
-            line: 1,
-            text: format!("{name:.200}"),
-        });
-    }
-
     /// The number of questions, before any sampling.
     pub fn len(&self) -> usize {
         self.all.len()
@@ -325,9 +303,6 @@ impl fmt::Display for Origin {
 
 /// A name that exists on the Internet (RFC 2606).
 pub(crate) const PUBLIC_NAME: &str = "example.com";
-
-/// The [`Origin::file`] of the name of a lease.
-pub(crate) const LEASES: &str = "the DHCP leases";
 
 /// A label that only a wildcard is likely to answer.
 const BELOW_LABEL: &str = "any-name";

@@ -11,7 +11,7 @@ use crate::asker::{Asker, SECOND_WAIT};
 use crate::connecting::{Connecting, is_domain_added, is_shortened_to};
 use crate::effect::{HarmlessChange, Outcome, is_cname_completed, is_forwarded_challenge, judge};
 use crate::leases::StaticLeases;
-use crate::questions::{ADDRESS_TYPES, LEASES, PUBLIC_NAME, Question, is_reverse};
+use crate::questions::{ADDRESS_TYPES, PUBLIC_NAME, Question, is_reverse};
 use crate::words::is_nowhere;
 use crate::{
     Answer, Comparison, Difference, Effect, Origin, Progress, Questions, RecordType, Sample, Server,
@@ -32,18 +32,12 @@ pub struct SavedAnswers {
     /// As in [`Questions`].
     #[serde(default)]
     domains: BTreeSet<String>,
-    /// Whether the connection has preceded these answers, so that it explains no later change.
-    #[serde(default)]
-    is_after_connecting: bool,
     /// As in [`Connecting`].
     #[serde(default)]
     dhcp_domain: Option<String>,
     /// As in [`Connecting`].
     #[serde(default)]
     own_name: Option<String>,
-    /// As in [`Comparison`].
-    #[serde(default)]
-    saved_before_connecting: Option<usize>,
     /// When this process has asked. Without a restart, the resolver still counts those queries during the comparison.
     #[serde(skip)]
     turns: VecDeque<Instant>,
@@ -55,9 +49,6 @@ struct SavedAnswer {
     /// An index into the origins.
     origin: Option<usize>,
     answer: Answer,
-    /// The answer before the resolver was connected, if that was another one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    unconnected: Option<Answer>,
     /// Whether connecting brings data of the cluster for this name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_cluster_name: bool,
@@ -131,10 +122,8 @@ impl SavedAnswers {
             leases: questions.leases,
             is_upstream_authoritative,
             domains: questions.domains,
-            is_after_connecting: false,
             dhcp_domain: None,
             own_name: None,
-            saved_before_connecting: None,
             turns: asker.into_turns(),
         };
         for ((question, reason), mut answer) in chosen.into_iter().zip(answers) {
@@ -143,31 +132,10 @@ impl SavedAnswers {
                 question,
                 origin: reason.origin,
                 answer,
-                unconnected: None,
                 is_cluster_name: false,
             });
         }
         Ok(saved)
-    }
-
-    /// Forgets the names for which `is_meant` holds, and that had `address`: the change is to end those answers.
-    pub fn forget(&mut self, address: IpAddr, is_meant: impl Fn(&str) -> bool) {
-        let mut names = BTreeSet::new();
-        for SavedAnswer {
-            question, answer, ..
-        } in &self.answers
-        {
-            if is_meant(&question.name) && answer.addresses().any(|answered| answered == address) {
-                names.insert(question.name.clone());
-            }
-        }
-        self.answers
-            .retain(|saved| !names.contains(&saved.question.name));
-    }
-
-    /// Forgets all answers for `name`.
-    pub fn forget_name(&mut self, name: &str) {
-        self.answers.retain(|saved| saved.question.name != name);
     }
 
     /// Makes the intended changes of a connection harmless.
@@ -180,39 +148,13 @@ impl SavedAnswers {
         self.own_name = connecting.own_name;
     }
 
-    /// Makes comparisons start from the answers of the resolver before it was connected. The present answers then tell
-    /// whether the connection or the later change has made a difference.
-    pub fn start_from(&mut self, unconnected: Self) {
-        self.is_after_connecting = true;
-        let is_partial = unconnected.is_empty() || unconnected.sample.is_some();
-        if is_partial && unconnected.len() < self.len() {
-            self.saved_before_connecting = Some(unconnected.len());
-        }
-
-        let mut earlier = BTreeMap::new();
-        for saved in unconnected.answers {
-            earlier.insert(saved.question, saved.answer);
-        }
-        for saved in &mut self.answers {
-            let Some(answer) = earlier.remove(&saved.question) else {
-                continue;
-            };
-            // An upstream server that was slow or down at first is no effect of connecting.
-            let has_recovered =
-                answer.code.is_none() || (answer.is_failure() && saved.answer.is_relayed);
-            if answer != saved.answer && !has_recovered {
-                saved.unconnected = Some(answer);
-            }
-        }
-    }
-
     /// Asks again. It waits up to 20 s for a resolver that is starting, and up to 5 s for differences to end.
     pub async fn compare(&self, server: Server, progress: Progress<'_>) -> Comparison {
         let asker = Asker::new(server);
         let mut later = LaterAnswers::new();
         self.until_replying(&asker).await;
         let all = Vec::from_iter(self.answers.iter().map(|saved| &saved.question));
-        // The few repetitions below do not wait for these turns, because that would delay a rollback.
+        // The few repetitions below do not wait for these turns.
         let paced = Asker::after(server, self.turns.clone());
         later.extend(self.ask_again(&paced, &all, progress).await);
 
@@ -220,12 +162,10 @@ impl SavedAnswers {
         let deadline = Instant::now() + SETTLE_TIME;
         let mut pause = FIRST_PAUSE;
         loop {
-            let differing = self.answers.iter().filter(|saved| {
-                matches!(
-                    self.outcome(saved, &later),
-                    Outcome::Differs(_) | Outcome::DiffersByConnection(_)
-                )
-            });
+            let differing = self
+                .answers
+                .iter()
+                .filter(|saved| matches!(self.outcome(saved, &later), Outcome::Differs(_)));
             let differing = Vec::from_iter(differing.map(|saved| &saved.question));
             let time_left = deadline.saturating_duration_since(Instant::now());
             if differing.is_empty() || time_left.is_zero() {
@@ -270,14 +210,6 @@ impl SavedAnswers {
         let names = BTreeSet::from_iter(mattering.map(|saved| saved.question.name.clone()));
         self.answers
             .retain(|saved| names.contains(&saved.question.name) && !saved.answer.is_failure());
-    }
-
-    /// Drops the answers from [`Questions::add_lease`], except for the leases with these names.
-    pub fn retain_leases(&mut self, names: &BTreeSet<String>) {
-        self.answers.retain(|saved| {
-            let origin = saved.origin.and_then(|index| self.origins.get(index));
-            origin.is_none_or(|origin| origin.file != LEASES || names.contains(&origin.text))
-        });
     }
 
     async fn until_replying(&self, asker: &Asker) {
@@ -326,22 +258,9 @@ impl SavedAnswers {
     fn comparison(&self, later: &LaterAnswers) -> Comparison {
         let mut comparison = Comparison {
             sample: self.sample,
-            saved_before_connecting: self.saved_before_connecting,
             ..Comparison::default()
         };
         for saved in &self.answers {
-            let difference = |before: &Answer, effect| Difference {
-                name: saved.question.name.clone(),
-                record_type: saved.question.record_type,
-                origin: saved
-                    .origin
-                    .and_then(|index| self.origins.get(index))
-                    .cloned(),
-                before: before.clone(),
-                after: later.get(&saved.question).cloned().unwrap_or_default(),
-                effect,
-            };
-            let first = saved.unconnected.as_ref().unwrap_or(&saved.answer);
             match self.outcome(saved, later) {
                 Outcome::Same => {}
                 Outcome::Harmless(change) => {
@@ -356,23 +275,17 @@ impl SavedAnswers {
                         .insert(saved.question.name.clone());
                 }
                 Outcome::Unknown => comparison.unanswered += 1,
-                Outcome::Differs(effect) => {
-                    comparison
-                        .differences
-                        .push(difference(&saved.answer, effect));
-                }
-                // The line of the question is not the cause.
-                Outcome::DiffersByConnection(effect) => {
-                    comparison.connection_differences.push(Difference {
-                        origin: None,
-                        ..difference(first, effect)
-                    });
-                }
-                Outcome::DiffersByCluster(effect) => {
-                    comparison
-                        .cluster_differences
-                        .push(difference(first, effect));
-                }
+                Outcome::Differs(effect) => comparison.differences.push(Difference {
+                    name: saved.question.name.clone(),
+                    record_type: saved.question.record_type,
+                    origin: saved
+                        .origin
+                        .and_then(|index| self.origins.get(index))
+                        .cloned(),
+                    before: saved.answer.clone(),
+                    after: later.get(&saved.question).cloned().unwrap_or_default(),
+                    effect,
+                }),
             }
         }
         comparison.compared = self.len() - comparison.unanswered;
@@ -382,26 +295,8 @@ impl SavedAnswers {
         comparison
     }
 
-    /// Judges the way from the first answer to the later one, and finds the step that has made a difference.
     fn outcome(&self, saved: &SavedAnswer, later: &LaterAnswers) -> Outcome {
-        let of_change = self.outcome_since(&saved.answer, saved, later);
-        let Some(unconnected) = &saved.unconnected else {
-            return of_change;
-        };
-        let is_local = later.get(&saved.question).is_some_and(Answer::is_local);
-        match (self.outcome_since(unconnected, saved, later), of_change) {
-            // The change has restored what the connection had altered.
-            (Outcome::Same, _) if unconnected.has_data() => Outcome::Same,
-            (_, Outcome::Differs(_)) => of_change,
-            (Outcome::Differs(effect), _) if saved.is_cluster_name && is_local => {
-                Outcome::DiffersByCluster(effect)
-            }
-            (Outcome::Differs(effect), _) => Outcome::DiffersByConnection(effect),
-            (overall, _) => overall,
-        }
-    }
-
-    fn outcome_since(&self, before: &Answer, saved: &SavedAnswer, later: &LaterAnswers) -> Outcome {
+        let before = &saved.answer;
         let question = &saved.question;
         let of_type = |record_type| {
             later.get(&Question {
@@ -432,9 +327,6 @@ impl SavedAnswers {
         if is_cname_completed(before, after, of_name) {
             return Outcome::Harmless(HarmlessChange::CnameCompleted);
         }
-        if self.is_after_connecting && *before == saved.answer {
-            return outcome;
-        }
         if saved.is_cluster_name && !before.is_local() && after.is_local() {
             return Outcome::Harmless(HarmlessChange::ClusterNameAdded);
         }
@@ -443,9 +335,7 @@ impl SavedAnswers {
         {
             return Outcome::Harmless(HarmlessChange::DhcpDomainAdded);
         }
-        // Only the connection may do this: a migrated entry must keep its reverse name.
         if let Some(own_name) = &self.own_name
-            && self.is_after_connecting
             && is_shortened_to(own_name, before, after)
         {
             return Outcome::Harmless(HarmlessChange::OwnReverseNameShortened);

@@ -154,9 +154,6 @@ codes! {
         NamesUnshared "NAMES_UNSHARED" Other
             "A resolver has names in its own files that the cluster lacks, as does another resolver of its site or its virtual IP."
             "Devices can lose these names when they ask another machine, or when the virtual IP moves."
-        MigrationUnfinished "MIGRATION_UNFINISHED" Other
-            "A migration of a node's resolver, or its rollback, was interrupted or waits for you."
-            "Devices that ask this machine may get changed answers that nobody has accepted."
         MachineNameUnshared "MACHINE_NAME_UNSHARED" Other
             "Only its own resolver answers the name of a machine of a virtual IP correctly, as after a rollback."
             "Devices can lose that name when the virtual IP moves."

@@ -85,7 +85,9 @@ impl Contradiction<'_> {
         // A new address for the host of an alias would move another device.
         if row.hostname.first_label() != self.name.hostname.first_label() {
             let update = command(&["host", "update", &host, "--remove-alias", &name]);
-            return Some(format!("run `{update}`, and then migrate the entry"));
+            return Some(format!(
+                "run `{update}`, and then add that name with the data of the entry"
+            ));
         }
         if kind != Some(row.data.kind()) {
             return None;

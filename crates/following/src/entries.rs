@@ -12,7 +12,7 @@ mod list;
 pub use list::{EntryList, Location};
 
 /// The most rows that follow one resolver.
-pub const ROWS_MAX: usize = 1000;
+pub const ROWS_MAX: usize = 10_000;
 
 /// What the files of a resolver say, without blocking entries.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -413,8 +413,8 @@ fn a_loss_of_more_than_10_rows_and_more_than_half_is_held_but_a_new_domain_is_no
 }
 
 #[test]
-fn a_resolver_with_more_than_1000_rows_is_not_followed() {
-    for (count, is_followed) in [(1000, true), (1001, false)] {
+fn a_resolver_with_more_than_10000_rows_is_not_followed() {
+    for (count, is_followed) in [(10_000, true), (10_001, false)] {
         let file = SettingsFile {
             path: "/etc/dnsmasq.conf".to_owned(),
             syntax: Syntax::Dnsmasq,

@@ -3,7 +3,7 @@
 use crate::host::HostFields;
 use crate::owner::{FollowedFrom, Owner};
 use crate::trust::KeyName;
-use crate::value::{Revision, Tag, Tags};
+use crate::value::{Tag, Tags};
 
 /// The writer that maintains a row.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
@@ -106,13 +106,7 @@ impl Tag {
         Self::parse(&format!("{MACHINE_PREFIX}{node}")).ok()
     }
 
-    /// The text of a claim: the tag by which the migration of `machine` at `revision` keeps a row from the undo of another one.
-    pub fn claim_text(machine: &str, revision: Revision) -> String {
-        let name = machine.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
-        format!("{CLAIM_PREFIX}{name:.32}-{}", revision.get())
-    }
-
-    /// Whether it is the claim of a migration.
+    /// Whether it is a claim: the tag by which a migration of a version up to 0.10 has marked a row that several resolvers had.
     pub fn is_claim(&self) -> bool {
         self.as_str().starts_with(CLAIM_PREFIX)
     }

@@ -9,7 +9,7 @@ use thiserror::Error;
 /// A part whose changes other rules treat differently from those of a user.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum Origin {
-    /// `migrate`, or its undo.
+    /// `migrate` of versions up to 0.10, or its undo.
     Migration,
     /// A node has copied an edit of a followed resolver.
     Following,

@@ -54,8 +54,8 @@ impl Removed {
         removed
     }
 
-    /// Adds the next change of a history that a client has listed. `action` is that of its [`crate::Outcome`].
-    pub fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
+    /// Adds the next change of the history. `action` is that of its [`crate::Outcome`].
+    fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
         let is_reversal =
             Outcome::is_reversal(action) || Origin::of(request) == Some(Origin::Migration);
         if !is_reversal {
@@ -79,14 +79,6 @@ impl Removed {
                 self.addresses.remove(&(name, address));
             }
             self.other_records.remove(&(row.name(), row.data.clone()));
-        }
-    }
-
-    /// Lets each removed name also stand for its `other_forms`, such as a short name with a domain.
-    pub fn add_forms(&mut self, other_forms: impl Fn(&RecordName) -> Vec<RecordName>) {
-        for (name, address) in self.addresses.clone() {
-            let forms = other_forms(&name).into_iter();
-            self.addresses.extend(forms.map(|form| (form, address)));
         }
     }
 

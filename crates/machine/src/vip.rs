@@ -581,7 +581,7 @@ fn warn_of_unshared_names(status: &Status, address: Ipv4Addr, user: &impl User) 
     let judgement = status.judgement();
     let address = address.to_string();
     for service in judgement.at(&address) {
-        for step in client::doctor::migration_advice(service) {
+        for step in client::doctor::unshared_advice(service) {
             let Some(command) = step.command else {
                 user.warn(&step.text);
                 continue;

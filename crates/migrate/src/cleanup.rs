@@ -60,7 +60,7 @@ pub enum Means {
     Commands(Vec<String>),
     /// In the settings of the program, whose file is a backup or an export. [`Cleanup::lines`] is empty.
     Settings,
-    /// Not at all: `migrate` shares the rewrites of AdGuard Home where they are. [`Cleanup::lines`] is empty.
+    /// Not at all: `dns follow` shares the rewrites of AdGuard Home where they are. [`Cleanup::lines`] is empty.
     Sharing,
 }
 

@@ -13,9 +13,6 @@ pub fn is_image() -> bool {
     env::var_os("ROUTER_HOSTS_IMAGE").is_some()
 }
 
-/// The file in [`system_directory`] that exists until a migration has ended. A running `migrate` holds a lock on it.
-pub const UNFINISHED_MIGRATION: &str = ".unfinished-migration";
-
 /// The directory with the configurations of this machine's node and client.
 pub fn system_directory() -> &'static Path {
     Path::new(if is_image() {

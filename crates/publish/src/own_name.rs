@@ -26,22 +26,6 @@ pub fn with_address(text: &str, address: Option<&str>) -> Option<String> {
     rewritten(text, address)
 }
 
-/// The text with the corrected line at the end, if that makes `name` the reverse name of its address; otherwise `None`.
-pub fn with_reverse_name(text: &str, name: &str) -> Option<String> {
-    let (address, _) = find(text)?;
-    let gives_name = |text: &str| {
-        let first = text
-            .lines()
-            .find(|line| line.split_whitespace().next() == Some(address));
-        let first_name = first.and_then(|line| line.split_whitespace().nth(1));
-        first_name.is_some_and(|first_name| first_name.eq_ignore_ascii_case(name))
-    };
-    if address == LOOPBACK || gives_name(text) {
-        return None;
-    }
-    rewritten(text, Some(address)).filter(|moved| gives_name(moved))
-}
-
 /// The text with the corrected line at the end, if it had moved there in an `earlier` text; otherwise `None`.
 pub fn in_order_of(text: &str, earlier: &str) -> Option<String> {
     let (address, _) = find(text)?;

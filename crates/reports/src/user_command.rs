@@ -26,14 +26,13 @@ pub(crate) fn for_machines(message: &str) -> String {
 }
 
 /// The commands in remedies that only root can run. `doctor` is advised for its probe of the LAN.
-const NEED_ROOT: [&str; 8] = [
+const NEED_ROOT: [&str; 7] = [
     "backup schedule",
     "cluster leave",
     "cluster recover",
     "dns connect",
     "dns follow",
     "doctor",
-    "migrate",
     "vip add",
 ];
 

@@ -158,8 +158,8 @@ mod tests {
     fn what_a_user_may_copy_stays_on_its_line() {
         for line in [
             "  sudo router-hosts record add a.lan CNAME b.lan.\n",
-            "To go back: sudo router-hosts migrate --undo\n",
-            "To go back: router-hosts migrate --undo\n",
+            "To go back: sudo router-hosts dns follow --off\n",
+            "To go back: router-hosts dns follow --off\n",
             "  uci commit dhcp; service dnsmasq restart\n",
             "  local-data: \"nas.lan. A 10.0.0.7\"\n",
             "# Written by router-hosts. Do not edit.\n",

@@ -118,6 +118,6 @@ impl Edit {
             return Ok(());
         }
         let message = format!("{} changed during this command", self.path.display());
-        Err(Failure::of(reasons::MIGRATION_CONFLICT, message).hint("run the command again"))
+        Err(Failure::of(reasons::RESOLVER_CONFLICT, message).hint("run the command again"))
     }
 }

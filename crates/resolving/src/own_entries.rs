@@ -117,7 +117,7 @@ impl OwnEntries {
         own
     }
 
-    /// A `*` beside an address is no wildcard in a line of a file, so no migration would move it.
+    /// A `*` beside an address is no wildcard in a line of a file, so following would not take it.
     fn add_line(&mut self, name: &str, claim: Claim, line: Option<(&Arc<Location>, usize)>) {
         let Ok(name) = name.parse::<RecordName>() else {
             return;
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_star_in_a_hosts_file_is_nothing_to_migrate() {
+    fn a_star_in_a_hosts_file_is_nothing_to_follow() {
         let own = entries(
             "cname=*.app.lan,store.lan",
             "10.0.0.9 *.store.lan store.lan",

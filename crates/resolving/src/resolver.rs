@@ -31,8 +31,8 @@ mod site_settings;
 mod tests;
 mod transport;
 mod unbound_answers;
-mod unmigrated;
 mod unqueried;
+mod unshared;
 
 pub(crate) use ask::ask_as;
 pub use ask::{NoAnswer, ask, unique_name};

@@ -140,7 +140,7 @@ fn of_family<'a>(hosts: &'a Projection, address: Address, name: &Hostname) -> Ve
         .collect()
 }
 
-/// Whether a row shows all that the user has given this host. `migrate` tags the hosts that several resolvers had.
+/// Whether a row shows all that the user has given this host. Migrations have tagged the hosts that several resolvers had.
 pub(crate) fn is_bare(host: &Host) -> bool {
     let bare = HostFields {
         tags: host.tags.clone(),

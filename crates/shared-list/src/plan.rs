@@ -11,7 +11,7 @@ use std::sync::Arc;
 use hosts::error_chain::chain;
 use hosts::{
     Actor, ActorName, Command, DeletionGuard, Difference, Host, HostEdit, HostFields, Hostname,
-    Projection, Rejection, RequestId, Revision, Role, Stamp, decide, preview,
+    Origin, Projection, Rejection, RequestId, Revision, Role, Stamp, decide, preview,
 };
 
 use crate::complete::{CNAMES_MAX, lacks_target};
@@ -224,8 +224,10 @@ fn mass_deletion(shown: impl Iterator<Item = Entry>, queue: &[Edit]) -> Entries 
 
 /// The names that have an address or a CNAME, or had one in the history, each after whether it is a wildcard.
 pub(crate) fn known_names(hosts: &Projection) -> BTreeSet<(bool, &str)> {
+    // The undo of a migration has left its names to the resolver again.
     let changes = hosts
         .history()
+        .filter(|change| hosts.origin_at(change.revision) != Some(Origin::Migration))
         .filter_map(|change| change.differences.as_deref());
     let former = changes
         .flatten()

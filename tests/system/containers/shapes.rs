@@ -202,7 +202,7 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     );
     assert!(printed.contains("old.lan has another answer"), "{printed}");
 
-    for option in ["--connect", "--entries=follow"] {
+    for option in ["--entries read-only", "--entries follow"] {
         let printed = host.run(&format!(
             "router-hosts init --if-not-exists {option} -f table"
         ));
@@ -211,16 +211,10 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
             "{printed}"
         );
     }
-    host.fails(
-        "router-hosts migrate --yes",
-        &["macvlan", "migrate --accept-differences"],
-    );
-    for command in ["migrate --accept-differences", "cluster leave --keep-names"] {
-        let printed = host.run(&format!("router-hosts {command} --yes -f table"));
-        assert!(printed.contains("answers are not compared"), "{printed}");
-        answers(&switch, "192.168.1.60", "old.lan", "192.168.1.5");
-        answers(&switch, "192.168.1.60", "nas.lan", "192.168.1.8");
-    }
+    let printed = host.run("router-hosts cluster leave --keep-names --yes -f table");
+    assert!(printed.contains("answers are not compared"), "{printed}");
+    answers(&switch, "192.168.1.60", "old.lan", "192.168.1.5");
+    answers(&switch, "192.168.1.60", "nas.lan", "192.168.1.8");
 }
 
 /// Starts a resolver as the only container.
@@ -303,7 +297,6 @@ fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
     assert_eq!(host.in_project("ls -A dnsmasq.d"), "own.conf\n");
 
     host.run("docker rm -f $(docker ps -q)");
-    migrates_with_one_restart_by_the_user(&switch, &host);
 
     start("", "AdGuardHome");
     let printed = host.run(APPLY);
@@ -323,52 +316,6 @@ fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
     host.run(
         "router-hosts cluster leave --yes 2>&1 | grep 'a rule that forwards to 192.168.1.11:5300'",
     );
-}
-
-fn migrates_with_one_restart_by_the_user(switch: &Switch, host: &Host) {
-    const MIGRATE: &str = "router-hosts migrate --yes -f table";
-    const HOSTS_OPTION: &str = "addn-hosts=/etc/dnsmasq.d/names";
-    let resolves = || {
-        answers(switch, &host.address, "printer.lan", "192.168.1.30");
-        answers(switch, &host.address, "scanner.lan", "192.168.1.31");
-    };
-    let start = || {
-        host.run("setsid docker start -a dns >/dev/null 2>&1 </dev/null &\ntrue");
-        host.until("docker ps -q | grep .");
-        resolves();
-    };
-    host.write("dnsmasq.d/names", "192.168.1.30 printer.lan");
-    host.write(
-        "dnsmasq.d/own.conf",
-        &format!("{HOSTS_OPTION}\nhost-record=scanner.lan,192.168.1.31"),
-    );
-    host.in_project("docker create --name dns -p 53:53 -p 53:53/udp -v $PWD/dnsmasq.d:/etc/dnsmasq.d busybox dnsmasq -k");
-    start();
-
-    // A second run before the restart must disable nothing.
-    for _ in 0..2 {
-        host.fails(
-            MIGRATE,
-            &[
-                "waits for you",
-                "remove the listed entries",
-                "restart that unit",
-            ],
-        );
-        resolves();
-    }
-    host.write("dnsmasq.d/own.conf", HOSTS_OPTION);
-    host.run("docker kill dns; docker wait dns");
-    start();
-    let printed = host.run(MIGRATE);
-    assert!(printed.contains("no difference"), "{printed}");
-    host.in_project(&script::lacks("cat dnsmasq.d/names", "^192"));
-    resolves();
-
-    host.in_project("echo host-record=scanner.lan,192.168.1.31 >>dnsmasq.d/own.conf");
-    let printed = host.run(&format!("{MIGRATE} --undo"));
-    assert!(printed.contains("restart that unit"), "{printed}");
-    assert_eq!(host.in_project("ls -A dnsmasq.d"), "names\nown.conf\n");
 }
 
 /// The node of that compose file sees neither Pi-hole nor its settings, and Pi-hole reads only the hosts file.

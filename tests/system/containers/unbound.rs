@@ -1,6 +1,6 @@
 //! The real Unbound in a container.
 
-use test_support::{needs, script};
+use test_support::needs;
 
 use super::host::Host;
 use super::{answers, is_healthy, lan};
@@ -25,10 +25,11 @@ local-data-ptr: "192.168.1.5 nas.lan"
 local-zone: "apps.example.org." redirect
 local-data: "apps.example.org. A 10.0.0.8""#;
 
+const CONNECT: &str = "router-hosts dns connect --apply --entries read-only -f table";
 const FILES: &str = "find unbound | sort; cat unbound/unbound.conf unbound/own/names.conf";
 
 #[test]
-fn unbound_is_migrated_and_the_undo_restores_its_files() {
+fn unbound_is_connected_and_the_undo_restores_its_files() {
     needs::programs(&["unbound", "unbound-checkconf"]);
     let switch = lan();
     let host = Host::boot(&switch, 11, "attic");
@@ -53,14 +54,12 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
     let before = host.in_project(FILES);
 
     start("unbound:/etc/unbound:ro");
-    host.fails("router-hosts migrate --yes", &["without `:ro`"]);
+    host.fails(CONNECT, &["without `:ro`"]);
 
     // The main file is mounted and has a chroot, or is in the image and has none.
     for volume in ["unbound:/etc/unbound", "unbound/own:/etc/unbound/own"] {
         start(volume);
-        let printed = host.run("router-hosts migrate --yes -f table");
-        assert!(printed.contains("no difference"), "{printed}");
-        host.in_project(&script::lacks("cat unbound/own/names.conf", "^local-"));
+        host.run(CONNECT);
         resolves("-x 192.168.1.5", "nas.lan.");
 
         // A name outside the zones needs the control socket, and a wildcard in them a transfer.
@@ -73,7 +72,7 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
             "router-hosts host delete tv.apps.example.org; router-hosts record delete '*.apps.lan' A",
         );
 
-        host.run("router-hosts migrate --undo --yes");
+        host.run("router-hosts dns connect --undo");
         assert_eq!(host.in_project(FILES), before);
         resolves("nas.lan", "192.168.1.5");
     }
@@ -81,21 +80,14 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
     // Only the user may restart a container with `--rm`.
     let managed = "unbound:/etc/unbound --rm";
     start(managed);
-    host.fails(
-        "router-hosts migrate --yes",
-        &["waits for you", "Restart the container"],
-    );
+    host.fails(CONNECT, &["Restart the container"]);
     start(managed);
     host.write("unbound/own/typo.conf", "no-such-option: yes");
-    for command in [
-        "router-hosts migrate --yes",
-        "router-hosts dns connect --undo",
-    ] {
+    for command in [CONNECT, "router-hosts dns connect --undo"] {
         host.fails(command, &["unbound-checkconf", "typo.conf"]);
         resolves("nas.lan", "192.168.1.5");
     }
-    let printed = host.in_project("rm unbound/own/typo.conf; router-hosts migrate --yes -f table");
-    assert!(printed.contains("no difference"), "{printed}");
+    host.in_project(&format!("rm unbound/own/typo.conf; {CONNECT}"));
 
     // A CNAME to a wildcard is in the local data, and one to a host in the zone.
     host.run("router-hosts record add '*.apps.lan' A 10.0.0.9");

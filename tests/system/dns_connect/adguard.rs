@@ -7,7 +7,7 @@ use serde_json::json;
 use std::{env, fs};
 use test_support::script::lacks;
 
-const MIGRATE: &str = "router-hosts migrate --yes -f table";
+const FOLLOW: &str = "router-hosts dns follow --yes -f table";
 const LEAVE: &str = "router-hosts cluster leave --keep-names --yes -f table";
 const LOGIN: &str = "--login-file /run/login";
 const CONFIG: &str = "cat /etc/router-hosts/node.toml";
@@ -147,14 +147,14 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     machine.run("mkdir /run/disk/lib; mount --bind /run/disk/lib /var/lib");
     has(
         &machine.run(&format!("{INIT} -f table")),
-        &["router-hosts migrate"],
+        &["router-hosts dns "],
     );
-    machine.fails(MIGRATE, &["127.0.0.1:8081", "--login-file"]);
+    machine.fails(FOLLOW, &["127.0.0.1:8081", "--login-file"]);
 
-    let printed = machine.run(&format!("{MIGRATE} {LOGIN}"));
+    let printed = machine.run(&format!("{FOLLOW} {LOGIN}"));
     has(
         &printed,
-        &["are shared", "no difference", "reverse names", "out.lan"],
+        &["shares the DNS rewrites", "reverse names", "out.lan"],
     );
     assert!(
         !printed.contains("warning") && !printed.contains("whole LAN"),
@@ -163,7 +163,7 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     let with_password =
         format!("grep -rlF {PASSWORD} /etc/router-hosts /var/lib | xargs stat -c %a");
     assert_eq!(machine.run(&with_password), "600\n");
-    has(&machine.run(MIGRATE), &["are shared already"]);
+    assert_eq!(machine.json("router-hosts dns follow")["changed"], false);
 
     machine.run(ADD);
     adguard.answers("tv.lan", "192.168.1.7");
@@ -184,7 +184,7 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
 
     machine.run("touch /run/router-hosts-slow");
     let printed = machine.run(&format!("{INIT} --entries follow {LOGIN} -f table"));
-    has(&printed, &["are shared"]);
+    has(&printed, &["shares the DNS rewrites"]);
     machine.run("router-hosts host get xbox.lan");
 }
 
@@ -193,7 +193,7 @@ fn a_native_instance_without_quorum_answers_no_deleted_rewrite_from_the_hosts_fi
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
     adguard.edit("add", &["nas.lan 10.0.0.8", "tv.lan 10.0.0.1"]);
-    machine.run(&format!("{INIT}; {MIGRATE}; grep tv.lan /etc/hosts"));
+    machine.run(&format!("{INIT}; {FOLLOW}; grep tv.lan /etc/hosts"));
     lose_quorum(&machine);
 
     adguard.edit("delete", &["tv.lan 10.0.0.1"]);
@@ -203,47 +203,40 @@ fn a_native_instance_without_quorum_answers_no_deleted_rewrite_from_the_hosts_fi
 }
 
 #[test]
-fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
+fn the_cluster_wins_at_the_first_reading_and_each_end_leaves_ordinary_rewrites() {
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
-    let own = ["nas.lan 10.0.0.8", "tv.lan 10.0.0.1"];
-    adguard.edit("add", &own);
+    adguard.edit("add", &["nas.lan 10.0.0.8", "tv.lan 10.0.0.1"]);
     has(
         &machine.run(&format!("{INIT}; {APPLY}; {ADD}")),
-        &["router-hosts migrate"],
+        &["router-hosts dns follow"],
     );
     let config = machine.run(CONFIG);
-    let is_as_before = || {
-        assert_eq!(adguard.rows(), own);
-        assert_eq!(machine.run(CONFIG), config);
-        machine.run(&lacks("router-hosts host list", "nas.lan"));
-        machine.run(&lacks("ls /var/lib/router-hosts/", "replaced-rewrites"));
-    };
+    machine.fails(&format!("{FOLLOW} --entries read-only"), &["read-only"]);
 
-    has(
-        &machine.run(&format!("{MIGRATE} --dry-run")),
-        &["whole LAN", "the cluster has 192.168.1.7"],
-    );
-    is_as_before();
-    machine.fails(MIGRATE, &["is rolled back"]);
-    is_as_before();
-    let accept = format!("{MIGRATE} --accept-differences");
-    machine.run(&format!("{accept}; {MIGRATE} --undo"));
-    is_as_before();
-
-    let shared = ["nas.lan 10.0.0.8", "tv.lan 192.168.1.7"];
+    // The undo of a migration has removed this name from the cluster.
+    let added = machine.json("router-hosts host add nas.lan 10.0.0.8");
     machine.run(&format!(
-        "{accept}; systemctl stop router-hosts; router-hosts dns withdraw"
+        "router-hosts undo {} --request-id migrate-1",
+        added["revision"]
+    ));
+    has(
+        &machine.run(FOLLOW),
+        &["whole LAN", "tv.lan A: 10.0.0.1 before, 192.168.1.7 after"],
+    );
+    let shared = ["nas.lan 10.0.0.8", "tv.lan 192.168.1.7"];
+    machine.run(&format!("{FOLLOW} --off"));
+    assert_eq!(adguard.rows(), shared);
+    assert_eq!(machine.run(CONFIG), config);
+
+    machine.run(&format!(
+        "{FOLLOW}; systemctl stop router-hosts; router-hosts dns withdraw"
     ));
     assert_eq!(adguard.rows(), shared);
     machine.run("systemctl restart router-hosts");
     machine.until(&format!("{} | grep shared-by", adguard.call("list")));
     machine.run(UNDO);
     assert_eq!(adguard.rows(), shared);
-    has(
-        &machine.run(&format!("{MIGRATE} --undo")),
-        &["nothing to undo"],
-    );
 
     // The list is stale now.
     adguard.edit("add", &["films.lan 192.168.1.7"]);
@@ -251,7 +244,7 @@ fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
         "router-hosts record add films.lan CNAME tv.lan; router-hosts record delete films.lan CNAME
         router-hosts host delete nas.lan --wait",
     );
-    has(&machine.run(MIGRATE), &["not imported again"]);
+    machine.run(FOLLOW);
     machine.run(&lacks("router-hosts host list", "films.lan"));
     machine.run(&lacks(&adguard.call("list"), "nas.lan"));
 }
@@ -262,21 +255,21 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
     machine.run("echo 192.168.1.3 shed >>/etc/hosts; echo admin:wrong >/run/wrong");
     let adguard = AdGuard::in_shed(&machine);
     machine.run(&format!("{INIT} --no-connect; {ADD}"));
-    let share = format!("{MIGRATE} --url http://192.168.1.3:8081");
+    let share = format!("{FOLLOW} --url http://192.168.1.3:8081");
 
     let typed = format!("printf 'admin\\n{PASSWORD}\\n' | script -qec '{share}' /dev/null");
     has(
         &machine.run(&typed),
-        &["has no TLS", "User name", "are shared"],
+        &["has no TLS", "User name", "shares the DNS rewrites"],
     );
     adguard.answers("tv.lan", "192.168.1.7");
     machine.fails(
-        &format!("{MIGRATE} --url http://shed:8081 {LOGIN}"),
+        &format!("{FOLLOW} --url http://shed:8081 {LOGIN}"),
         &["already shares"],
     );
     machine.fails(
         &share.replace("http:", "https:"),
-        &["--unshare --url http://192.168.1.3:8081"],
+        &["--off --url http://192.168.1.3:8081"],
     );
     adguard.edit("delete", &["tv.lan 192.168.1.7"]);
     machine.until(&lacks("router-hosts host list", "tv.lan"));
@@ -286,10 +279,10 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
         .run("sed -i s/:8081/:8080/ /etc/router-hosts/node.toml; systemctl restart router-hosts");
     machine.until("router-hosts host list");
     machine.fails(LEAVE, &["cannot keep the names"]);
-    let unshare_old = "--unshare --url http://192.168.1.3:8080";
+    let unshare_old = "--off --url http://192.168.1.3:8080";
     machine.fails(&share, &[unshare_old]);
     machine.run(&format!(
-        "{MIGRATE} {unshare_old}; {share} {LOGIN}; {share} --unshare"
+        "{FOLLOW} {unshare_old}; {share} {LOGIN}; {share} --off"
     ));
 
     for _ in 0..6 {
@@ -302,7 +295,7 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
 fn a_shared_list_completes_short_names_only_if_they_fit() {
     let machine = super::with_dnsmasq("no-resolv\ndomain=lan\nexpand-hosts", "");
     let adguard = AdGuard::in_shed(&machine);
-    let share = format!("{MIGRATE} --url http://192.168.1.3:8081 {LOGIN}");
+    let share = format!("{FOLLOW} --url http://192.168.1.3:8081 {LOGIN}");
     machine.run(&format!(
         "{share}; {APPLY}; router-hosts host add nas 10.0.0.8
         seq -f '10.0.0.9 n%g' 500 >/run/many.hosts"
@@ -380,7 +373,7 @@ fn a_failed_login_names_a_wrong_path_and_a_block() {
     machine.run(&format!("{INIT} --no-connect"));
     let url = "http://127.0.0.1:8081";
     machine.fails(
-        &format!("{MIGRATE} {LOGIN} --url {url}/login.html"),
+        &format!("{FOLLOW} {LOGIN} --url {url}/login.html"),
         &["the path is wrong"],
     );
 
@@ -388,7 +381,7 @@ fn a_failed_login_names_a_wrong_path_and_a_block() {
         r#"for _ in 1 2 3 4 5; do curl -sS --noproxy '*' {url}/control/login -d '{{"name":"admin","password":"x"}}'; done"#
     ));
     machine.fails(
-        &format!("{MIGRATE} {LOGIN} --url {url}"),
+        &format!("{FOLLOW} {LOGIN} --url {url}"),
         &["blocks logins from this address for 15 min"],
     );
     machine.run(&lacks("cat /run/disk/adguard/log", "retrieving"));
@@ -401,30 +394,28 @@ fn the_login_of_glinet_is_named_before_any_question() {
     machine.until("curl -sS --noproxy '*' http://127.0.0.1:8081/");
     machine.run(&format!("{INIT} --no-connect"));
     machine.fails(
-        &format!("{MIGRATE} --url http://127.0.0.1:8081"),
+        &format!("{FOLLOW} --url http://127.0.0.1:8081"),
         &["GL.iNet", "--glinet"],
     );
 }
 
 #[test]
-fn a_connection_in_a_terminal_offers_the_sharing() {
+fn a_first_connection_shares_the_rewrites_unless_the_user_declines() {
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
     adguard.edit("add", &["nas.lan 10.0.0.8"]);
     machine.run(INIT);
-    let typed = |key: &str| format!("echo {key} | script -qec '{APPLY}' /dev/null");
+    let connect = "router-hosts dns connect --apply -f table";
+    let typed = |key: &str| format!("echo {key} | script -qec '{connect}' /dev/null");
     for command in [APPLY.to_owned(), typed("n")] {
         machine.run(&command);
         machine.run(&lacks(CONFIG, "shared_rewrites"));
         machine.run(UNDO);
     }
 
-    // An undo removes no row from the list.
-    let added = machine.json("router-hosts host add nas.lan 10.0.0.8");
-    machine.run(&format!("router-hosts undo {}", added["revision"]));
     has(
         &machine.run(&typed("y")),
-        &["Share the DNS rewrites", "are shared"],
+        &["Share the DNS rewrites", "shares the DNS rewrites"],
     );
     machine.run(&format!(
         "router-hosts host get nas.lan; {ADD}; grep tv.lan /etc/hosts"
@@ -432,27 +423,27 @@ fn a_connection_in_a_terminal_offers_the_sharing() {
 }
 
 #[test]
-fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_command() {
+fn in_front_of_dnsmasq_it_is_shared_and_unshared_with_the_following() {
     let machine = Machine::boot();
-    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", true);
     adguard.edit("add", &["nas.lan 10.0.0.8"]);
     machine.run(r"printf 'port=5353\nno-resolv\n' >/etc/dnsmasq.conf; systemctl restart dnsmasq");
     has(
-        &machine.run(&format!("{INIT} --entries follow -f table")),
-        &["router-hosts migrate --url http://127.0.0.1:8081"],
+        &machine.run(&format!("{INIT} --connect -f table")),
+        &["router-hosts dns follow --url http://127.0.0.1:8081"],
     );
     machine.run(&lacks(CONFIG, "shared_rewrites"));
-    machine.run("router-hosts cluster leave --yes --drop-names");
 
-    let typed = format!(r"printf 'y\nn\nn\n' | script -qec '{INIT} --connect' /dev/null");
     has(
-        &machine.run(&typed),
-        &["Share the DNS rewrites", "are shared"],
+        &machine.run(&format!("{FOLLOW} --entries follow {LOGIN}")),
+        &["shares the DNS rewrites"],
     );
     machine.run(&format!("router-hosts host get nas.lan; {ADD}"));
     adguard.answers("tv.lan", "192.168.1.7");
     machine.until("dig @127.0.0.1 -p 5353 +short nas.lan | grep -x 10.0.0.8");
-    machine.run(&lacks(&format!("{MIGRATE} 2>&1"), "'Share them'"));
+
+    machine.run(&format!("{FOLLOW} --off"));
+    assert_eq!(adguard.rows(), ["nas.lan 10.0.0.8", "tv.lan 192.168.1.7"]);
 }
 
 #[test]
@@ -481,7 +472,7 @@ fn doctor_knows_it_as_the_dhcp_server() {
     let server = json!({"enabled": true, "interface_name": "lan", "v4": range});
     adguard.post("dhcp/set_config", &server);
 
-    machine.run(&format!("{INIT}; {MIGRATE}"));
+    machine.run(&format!("{INIT}; {FOLLOW}"));
     machine.until(r#"{ router-hosts doctor -f json || true; } | grep '"dhcp": *"ends"'"#);
 }
 
@@ -498,7 +489,7 @@ fn a_restored_list_gets_the_present_addresses_of_a_cname() {
     let marker = format!("{cluster}.1.shared-by.router-hosts.invalid 0.0.0.0");
     adguard.edit("add", &["nas.lan 10.0.0.8", "files.lan 10.0.0.8", &marker]);
 
-    machine.run(MIGRATE);
+    machine.run(FOLLOW);
     adguard.answers("files.lan", "10.0.0.9");
 }
 
@@ -507,12 +498,10 @@ fn a_list_that_would_be_too_long_is_refused_before_any_change() {
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
     machine.run(&format!(
-        "{INIT}; seq -f '10.0.0.9 n%g' 1000 >/run/many.hosts; router-hosts import /run/many.hosts
-        {MIGRATE} --dry-run"
+        "{INIT}; seq -f '10.0.0.9 n%g' 1000 >/run/many.hosts; router-hosts import /run/many.hosts"
     ));
     adguard.edit("add", &["nas.lan 10.0.0.8"]);
-    for command in [format!("{MIGRATE} --dry-run"), MIGRATE.to_owned()] {
-        machine.fails(&command, &["at least 1001 rows", "nothing was changed"]);
-    }
+    machine.fails(FOLLOW, &["at least 1001 rows"]);
+    machine.run(&lacks(CONFIG, "shared_rewrites"));
     assert_eq!(adguard.rows(), ["nas.lan 10.0.0.8"]);
 }

@@ -46,8 +46,9 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
     for (entries, advice, steps) in [
         (
             "address=/ha.lan/10.0.0.9",
-            "To replace it, run `router-hosts migrate`",
-            "router-hosts migrate --yes",
+            "To keep it up to date, run `router-hosts dns follow`",
+            "router-hosts dns follow
+            until router-hosts host get ha.lan | grep resolver:movable; do sleep 0.1; done",
         ),
         (
             "host-record=ha.lan,10.0.0.9 'address=/*.ha.lan/10.0.0.9'",
@@ -63,9 +64,9 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
         );
         machine.run(steps);
 
-        machine.run("router-hosts host rename ha.lan hass.lan --wait");
+        machine.run("router-hosts host rename ha.lan hass.lan --move --wait");
         answers(&machine, "hass.lan", "10.0.0.9");
-        assert_eq!(machine.run("dig @127.0.0.1 +short ha.lan"), "");
+        machine.until(r#"test -z "$(dig @127.0.0.1 +short ha.lan)""#);
         machine.run("systemctl stop router-hosts");
         answers(&machine, "x.ha.lan", "10.0.0.9");
     }

@@ -244,7 +244,7 @@ fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
 
     change_host("delete nas.lan");
     status_with(&machine, "dnsmasq.conf:3: address=/nas.lan/10.0.0.8");
-    machine.run("router-hosts migrate --yes");
+    machine.run("sed -i 3d /etc/dnsmasq.conf; systemctl restart dnsmasq");
     answers(&machine, "x.nas.lan", "NXDOMAIN");
 }
 
@@ -375,13 +375,14 @@ local-data: "alias.example.com. CNAME www.example.com.""#,
 }
 
 #[test]
-fn a_public_wildcard_of_unbound_migrates_and_needs_a_zone_only_beside_another_address() {
+fn a_public_wildcard_of_unbound_moves_in_and_needs_a_zone_only_beside_another_address() {
     let machine = with_unbound(
         "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
     );
     machine.run(&format!("{INIT} --connect --entries leave"));
+    move_in(&machine, OWN, "unbound");
     machine.run(&format!(
-        "router-hosts migrate --yes; test $(grep -c ^local- {OWN}) = 0
+        "test $(grep -c ^local- {OWN}) = 0
         router-hosts host add git.apps.example.com 10.0.0.5 --wait=answering
         router-hosts record add code.example.com CNAME git.apps.example.com --wait=answering
         router-hosts host update git.apps.example.com --ip 10.0.0.6 --wait=answering"
@@ -541,18 +542,5 @@ fn an_own_unbound_conf_has_the_include_until_the_undo() {
     machine.run(&format!(
         r#"printf 'server:\nlocal-data: "tv.lan. A 10.0.0.7"\n' >>{main}; systemctl restart unbound"#
     ));
-    has(&machine.run("router-hosts migrate --yes"), &note);
-}
-
-#[test]
-fn init_suggests_a_migration_only_if_the_resolver_has_entries() {
-    for (settings, has_entries) in [("host-record=tv.lan,10.0.0.7", true), ("", false)] {
-        let printed =
-            with_dnsmasq(settings).run(&format!("{INIT} --connect --entries leave -f table"));
-        assert_eq!(
-            printed.contains("  router-hosts migrate\n"),
-            has_entries,
-            "{printed}"
-        );
-    }
+    has(&machine.run(APPLY), &note);
 }

@@ -3,10 +3,11 @@
 use super::moving_in::answers;
 use super::pihole::install;
 use super::{INIT, Machine, UNDO, has, lose_quorum};
+use serde_json::json;
 use test_support::script::lacks;
 
 const LIST: &str = "pihole-FTL --config dns.hosts";
-const SHARE: &str = "router-hosts migrate --share --yes -f table";
+const SHARE: &str = "router-hosts dns follow --entries follow -f table";
 
 #[test]
 fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
@@ -19,17 +20,30 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
         "{INIT}; router-hosts dns connect --apply --entries leave"
     ));
 
+    // The rows are followed until they can be shared.
     machine.run("sed -i 's/readOnly = false/readOnly = true/' /etc/pihole/pihole.toml");
-    machine.fails(SHARE, &["cannot be shared", "read-only"]);
-    machine.run("sed -i 's/readOnly = true/readOnly = false/' /etc/pihole/pihole.toml");
     has(
-        &machine.run("router-hosts migrate --dry-run -f table"),
-        &["replica without a node"],
+        &machine.run(SHARE),
+        &["cannot be shared", "read-only", "only followed"],
+    );
+    machine.run("router-hosts host get nas.lan | grep applied-by:resolver");
+    machine.run("sed -i 's/readOnly = true/readOnly = false/' /etc/pihole/pihole.toml");
+    assert_eq!(
+        machine.json("router-hosts dns follow")["shared_lists"],
+        json!([])
     );
 
-    has(&machine.run(SHARE), &["whole LAN", "no difference"]);
+    let printed = machine.run(SHARE);
+    has(
+        &printed,
+        &["whole LAN", "shares Pi-hole's Local DNS Records"],
+    );
+    assert!(!printed.contains("warning"), "{printed}");
     machine.run("grep shared-by /etc/pihole/hosts/custom.list");
-    has(&machine.run(SHARE), &["no entries to move"]);
+    assert_eq!(
+        machine.json("router-hosts dns follow --if-not-exists")["changed"],
+        false
+    );
     for file in ["pihole.toml", "hosts/custom.list"] {
         let import = format!("router-hosts import /etc/pihole/{file} --dry-run -f table");
         has(&machine.run(&import), &[" 0 would be created"]);
@@ -39,25 +53,15 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
     machine.run("router-hosts host add tv.lan 10.0.0.7");
     machine.until("grep tv.lan /etc/pihole/hosts/custom.list");
 
-    machine.run("router-hosts migrate --undo --yes");
-    let rows = "sort /etc/pihole/hosts/custom.list";
-    assert_eq!(
-        machine.run(rows),
-        "10.0.0.7 tv.lan\n10.0.0.8 nas.lan box.lan\n10.0.0.9 xbox.lan\n"
-    );
-
-    machine.run(&format!("{SHARE}; {UNDO}"));
-    let left = machine.run(rows);
-    has(&left, &["nas.lan", "box.lan", "tv.lan", "xbox.lan"]);
-    assert!(!left.contains("shared-by"), "{left}");
+    for end in ["router-hosts dns follow --off", &format!("{SHARE}; {UNDO}")] {
+        machine.run(end);
+        let left = machine.run("sort /etc/pihole/hosts/custom.list");
+        has(&left, &["nas.lan", "box.lan", "tv.lan", "xbox.lan"]);
+        assert!(!left.contains("shared-by"), "{left}");
+        machine.run(&lacks("cat /etc/router-hosts/node.toml", "shared_list"));
+        machine.run("router-hosts host get nas.lan");
+    }
     machine.run("! grep -v nas.lan /var/lib/pihole/lists");
-
-    // The list is the user's now, so a deleted row does not return.
-    machine.run(&format!(
-        r#"{LIST} '["10.0.0.7 tv.lan"]'
-        router-hosts migrate --undo --yes"#
-    ));
-    assert_eq!(machine.run(LIST), "[ 10.0.0.7 tv.lan ]\n");
 }
 
 #[test]
@@ -141,8 +145,7 @@ fn the_cluster_wins_over_a_backup_that_is_restored_before_the_sharing() {
     ));
     machine.until("grep shared-by /etc/pihole/hosts/custom.list");
 
-    let printed = machine.run(&format!("{SHARE} 2>&1"));
-    has(&printed, &["a copy from this cluster", "no difference"]);
+    machine.run(SHARE);
     answers(&machine, "nas.lan", "10.0.0.22");
     answers(&machine, "files.lan", "10.0.0.22");
 }
@@ -167,57 +170,34 @@ fn a_change_during_edits_in_pihole_does_not_blame_its_own_data() {
 }
 
 #[test]
-fn a_rollback_and_an_undo_leave_nothing_of_the_sharing() {
+fn a_row_that_contradicts_the_cluster_is_replaced_saved_and_named() {
     let machine = Machine::boot();
     install(
         &machine,
-        &format!(r#"{LIST} '["10.0.0.5 nas.lan files.lan"]'"#),
+        &format!(r#"{LIST} '["10.0.0.5 nas.lan", "10.0.0.7 tv.lan"]'"#),
     );
     machine.run(&format!(
         "{INIT}; router-hosts host add nas.lan 10.0.0.8; router-hosts dns connect --apply --entries leave"
     ));
-    machine.fails(SHARE, &["is rolled back"]);
-    has(&machine.run("router-hosts log"), &["files.lan"]);
-    assert!(!machine.run("router-hosts host list").contains("files.lan"));
-
-    // After `--unshare`, the list is the user's.
-    machine.run(&format!(
-        r#"{SHARE} --accept-differences; router-hosts migrate --unshare; {LIST} '["10.0.0.7 tv.lan"]'
-        router-hosts migrate --undo --yes; ! grep nas.lan /etc/pihole/pihole.toml"#
-    ));
-
-    // A sync has brought this marker.
-    machine.run(&format!(
-        r#"{LIST} '["10.0.0.7 tv.lan", "0.0.0.0 shared-by.router-hosts.invalid # 1 2"]'"#
-    ));
-    machine.until("grep shared-by /etc/pihole/hosts/custom.list");
+    has(&machine.run(SHARE), &["has changed an answer: nas.lan A"]);
+    answers(&machine, "nas.lan", "10.0.0.8");
     machine.run(
-        "router-hosts migrate --yes; router-hosts migrate --undo --yes
-        grep tv.lan /etc/pihole/pihole.toml; ! grep shared-by /etc/pihole/pihole.toml",
+        "router-hosts host get tv.lan; grep 10.0.0.5 /var/lib/router-hosts/replaced-rows.hosts",
     );
 }
 
 #[test]
-fn a_second_try_shares_the_row_that_has_the_address_of_a_held_line() {
+fn a_list_that_would_be_too_long_is_followed_instead() {
     let machine = Machine::boot();
-    // Without its line, odd.lan gets a further address.
-    install(
-        &machine,
-        &format!(
-            r#"{LIST} '["10.0.0.8 nas.lan"]'
-            pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan", "host-record=odd.lan,10.0.0.8"]'
-            sed -i 's/+ lines$/& + ("" if "odd" in lines else "host-record=odd.lan,10.0.0.99")/' /run/tools/pihole-FTL"#
-        ),
-    );
+    install(&machine, &format!(r#"{LIST} '["10.0.0.8 nas.lan"]'"#));
     machine.run(&format!(
-        "{INIT}; router-hosts dns connect --apply --entries leave"
+        "{INIT}; seq -f '10.0.0.9 n%g' 1000 >/run/many.hosts; router-hosts import /run/many.hosts
+        router-hosts dns connect --apply --entries leave"
     ));
-    has(&machine.run(SHARE), &["Trying again", "no difference"]);
-    machine.run("router-hosts host list | grep nas.lan");
-
-    let removal = "systemctl stop router-hosts; router-hosts dns withdraw -f table";
     has(
-        &machine.run(removal),
-        &["a shared list has left", "files.lan"],
+        &machine.run(SHARE),
+        &["at least 1001 rows", "only followed"],
     );
+    machine.run("router-hosts host get nas.lan | grep applied-by:resolver");
+    assert_eq!(machine.run(LIST), "[ 10.0.0.8 nas.lan ]\n");
 }

@@ -95,14 +95,14 @@ fn the_reverse_name_of_the_machine_stays() {
         "ip address add 192.168.10.2/32 dev lo; printf '{hosts}' >/etc/hosts; systemctl restart dnsmasq"
     ));
     let init = "router-hosts cluster init --name attic --address 192.168.10.2 --connect --entries leave -f table";
-    for command in [init, "router-hosts migrate --yes"] {
+    for command in [init, "router-hosts dns follow --entries read-only"] {
         machine.run(command);
         assert_eq!(
             machine.run("dig @127.0.0.1 +short -x 192.168.10.2; dig @127.0.0.1 +short attic"),
             "dns.lan.\n192.168.10.2\n"
         );
     }
-    machine.run("router-hosts migrate --undo --yes; router-hosts cluster leave --yes --drop-names");
+    machine.run("router-hosts cluster leave --yes --drop-names");
     assert_eq!(machine.run("cat /etc/hosts"), hosts);
 
     // dnsmasq reads all other files after /etc/hosts.
@@ -120,37 +120,6 @@ fn the_reverse_name_of_the_machine_stays() {
         .run("router-hosts cluster leave --yes --keep-names 2>&1; systemctl restart dnsmasq");
     has(&said, &["s/^127.0.1.1/192.168.10.2/"]);
     super::moving_in::answers(&machine, "attic", "192.168.10.2");
-}
-
-#[test]
-fn a_migration_keeps_the_reverse_name_of_a_connected_machine_and_names_harmless_changes() {
-    for (entry, reverse_name) in [
-        ("host-record=hub.lan,192.168.10.2", "hub.lan.\n"),
-        ("address=/hub.lan/192.168.10.2", "attic.\n"),
-    ] {
-        let machine = super::moving_in::with_dnsmasq(entry);
-        let hosts = "127.0.1.1 attic\n10.0.0.8 nas.lan\n";
-        machine.run(&format!(
-            "ip address add 192.168.10.2/32 dev lo; printf '{hosts}' >/etc/hosts
-            echo cname=files.lan,nas.lan >>/etc/dnsmasq.conf; systemctl restart dnsmasq
-            router-hosts cluster init --name attic --address 192.168.10.2 --connect --entries leave"
-        ));
-        has(
-            &machine.run("router-hosts migrate --yes -f table"),
-            &[
-                "no difference that harms a device.",
-                "the address of their target: files.lan.",
-            ],
-        );
-        assert_eq!(
-            machine.run("dig @127.0.0.1 +short -x 192.168.10.2"),
-            reverse_name
-        );
-        machine.run(
-            "router-hosts migrate --undo --yes; router-hosts cluster leave --yes --drop-names",
-        );
-        assert_eq!(machine.run("cat /etc/hosts"), hosts);
-    }
 }
 
 #[test]

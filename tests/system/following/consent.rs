@@ -9,26 +9,30 @@ use crate::support::{Switch, wait_for};
 const VIP: &str = "192.168.1.53";
 
 #[test]
-fn only_the_question_and_its_own_flag_give_consent() {
+fn a_first_run_gives_consent_and_a_later_one_only_with_its_option() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
-    // A script can run in a terminal.
-    let shown = typed(&a, "router-hosts init --connect", "\n");
-    assert!(shown.contains("dns follow --allow-edits"), "{shown}");
+    form(&a, &[]);
+    let follow = |flags: &str| a.json(&format!("router-hosts dns follow {flags}"));
+    assert_eq!(follow("")["allows_edits"], true);
+    assert!(has_consent(&a));
+
+    assert_eq!(
+        follow("--entries read-only --if-not-exists")["changed"],
+        true
+    );
+    assert_eq!(follow("--yes")["allows_edits"], false);
+    let shown = typed(&a, "router-hosts dns follow", "");
+    assert!(shown.contains("dns follow --entries follow"), "{shown}");
     assert!(!has_consent(&a));
 
-    let follow = |flags: &str| a.json(&format!("router-hosts dns follow {flags}"));
-    assert_eq!(follow("--allow-edits --if-not-exists")["changed"], true);
-    assert_eq!(follow("--allow-edits --if-not-exists")["changed"], false);
-    assert_eq!(follow("--yes")["allows_edits"], true);
+    assert_eq!(follow("--entries follow --if-not-exists")["changed"], true);
+    assert_eq!(follow("--entries follow --if-not-exists")["changed"], false);
+    assert_eq!(follow("")["allows_edits"], true);
     assert!(has_consent(&a));
 
     follow("--off");
     assert!(!has_consent(&a));
-    typed(&a, "router-hosts dns follow --yes", "");
-    assert!(!has_consent(&a));
-
-    follow("--off");
     let shown = typed(&a, "router-hosts dns follow", "\n");
     assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
     assert!(shown.contains("its old entry is disabled"), "{shown}");

@@ -339,7 +339,7 @@ fn pi_hole_loses_a_moved_line_beside_its_shared_list() {
     pihole::install(&a, r#"pihole-FTL --config dns.hosts '["10.0.0.8 tv.lan"]'"#);
     form(&a, &[]);
     a.run(
-        r#"router-hosts migrate --share --yes
+        r#"router-hosts dns follow
         pihole-FTL --config misc.dnsmasq_lines '["conf-dir=/etc/pihole,*.router-hosts",
             "cname=video.lan,tv.lan", "address=/apps.lan/b.lan/10.0.0.9"]'"#,
     );

@@ -20,7 +20,7 @@ fn without_consent_the_status_names_each_stale_line_and_its_remedy_ends_that() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     form(&a, &[]);
-    a.run("router-hosts dns follow --yes; router-hosts record add '*.dev.lan' A 10.0.0.9");
+    a.run("router-hosts dns follow --entries read-only; router-hosts record add '*.dev.lan' A 10.0.0.9");
     Printed::of(
         "StepMissing",
         "no current fallback line for *.dev.lan",
@@ -227,7 +227,7 @@ fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it_with_conse
 }
 
 #[test]
-fn each_way_in_says_what_a_public_wildcard_hides_and_which_record_needs_the_node() {
+fn following_says_what_a_public_wildcard_hides_and_which_record_needs_the_node() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(
@@ -235,11 +235,9 @@ fn each_way_in_says_what_a_public_wildcard_hides_and_which_record_needs_the_node
         &format!("{OWN} address=/home.example.com/10.0.0.20 address=/apps.lan/10.0.0.9"),
     );
     form(&a, &[]);
-    for command in ["migrate --dry-run", "dns follow --yes", "migrate --dry-run"] {
-        let printed = a.run(&format!("router-hosts {command} -f table 2>&1"));
-        let limit = "*.home.example.com from the cluster hides the public `_acme-challenge`";
-        assert!(printed.contains(limit), "{command}: {printed}");
-    }
+    let printed = a.run("router-hosts dns follow --entries read-only -f table 2>&1");
+    let limit = "*.home.example.com from the cluster hides the public `_acme-challenge`";
+    assert!(printed.contains(limit), "{printed}");
 
     for (record, needs_node) in [
         ("'*.web.lan' CNAME nas.lan", true),

@@ -143,8 +143,7 @@ fn the_cnames_of_a_pi_hole_are_followed_beside_its_shared_list() {
     );
     let c = with_dnsmasq(&switch, "c", 13);
     form(&a, &[&c]);
-    a.run("router-hosts migrate --share --yes");
-    follow(&a);
+    a.run("router-hosts dns follow; router-hosts dns follow --entries read-only");
 
     // The stand-in has no `dns.cnameRecords`, from which FTL generates the same line.
     let cnames = |lines: &str| {

@@ -1,11 +1,8 @@
-//! The ways into following: the questions of a setup, a replacement, and `dns follow` after a migration.
+//! The ways into following: the questions of a setup, and a replacement.
 
 use super::consent::has_consent;
 use super::resolver::Resolver;
-use super::{
-    A, addresses, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq,
-};
-use crate::dns_connect::pihole;
+use super::{A, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq};
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 
@@ -46,7 +43,7 @@ fn a_replacement_in_a_terminal_follows_again_and_names_the_lost_dhcp_server() {
     deploy(&a, &format!("{A} {dhcp}"));
     let c = with_dnsmasq(&switch, "c", 13);
     form(&c, &[&a]);
-    a.run("router-hosts dns follow --yes");
+    a.run("router-hosts dns follow --entries read-only");
     until_two_machines(&c);
     let doctor = "router-hosts doctor -f json || true";
     let danger = "none of its machines serves DHCP";
@@ -94,84 +91,6 @@ fn doctor_misses_a_replaced_dhcp_server_that_had_no_static_lease() {
     typed(&new, &command, "\n\n");
     c.until("router-hosts log -f json | grep 'forget machine'");
     assert!(c.run(doctor).contains(danger));
-}
-
-#[test]
-fn dns_follow_names_the_undo_of_a_migration_and_offers_it_in_a_terminal() {
-    let switch = Switch::boot();
-    let a = with_dnsmasq(&switch, "a", 11);
-    deploy(&a, A);
-    let file = "cat /etc/dnsmasq.d/home.conf";
-    let entries = a.run(file);
-    // The first migration also connects the resolver.
-    a.run("router-hosts init --no-connect; router-hosts migrate --yes");
-    a.run("echo 10.0.0.6 printer.lan >>/etc/hosts; systemctl restart dnsmasq; router-hosts migrate --yes");
-
-    let printed = a.run("router-hosts dns follow --yes -f table");
-    assert!(
-        printed.contains("`router-hosts migrate --undo` 2 times")
-            && !printed.contains("Keep editing"),
-        "{printed}"
-    );
-    assert_ne!(a.run(file), entries);
-
-    let shown = typed(&a, "router-hosts dns follow", "\n");
-    assert!(
-        shown.contains("Keep editing") && !shown.contains("warning"),
-        "{shown}"
-    );
-    assert_eq!(a.run(file), entries);
-    assert_eq!(addresses(&a, "nas.lan printer.lan"), "10.0.0.7 10.0.0.6");
-    a.run("router-hosts host get printer.lan | grep applied-by:resolver=a");
-    deploy(&a, "host-record=nas.lan,10.0.0.8");
-    a.until("router-hosts host get nas.lan | grep 10.0.0.8");
-    until_addresses(&a, "nas.lan files.lan", "10.0.0.8");
-}
-
-#[test]
-fn a_migrated_name_that_has_changed_is_followed_once_its_entry_is_typed_again() {
-    let switch = Switch::boot();
-    let a = with_dnsmasq(&switch, "a", 11);
-    deploy(&a, "host-record=nas.lan,10.0.0.7");
-    a.run(
-        "router-hosts init --entries follow; router-hosts host update nas.lan --ip 10.0.0.8 --wait",
-    );
-
-    let shown = typed(&a, "router-hosts dns follow", "\n\n");
-    assert!(
-        shown.contains("with their present data") && !shown.contains("Keep editing"),
-        "{shown}"
-    );
-    assert_eq!(addresses(&a, "nas.lan"), "10.0.0.8");
-
-    deploy(&a, "host-record=nas.lan,10.0.0.8");
-    let shown = typed(&a, "router-hosts dns follow", "");
-    assert!(
-        shown.contains("Keep editing") && !shown.contains("warning"),
-        "{shown}"
-    );
-}
-
-#[test]
-fn a_pi_hole_that_gets_its_migrated_entries_back_still_shares_its_list() {
-    let switch = Switch::boot();
-    let a = super::machine(&switch, "a", 11);
-    pihole::install(
-        &a,
-        r#"pihole-FTL --config dns.hosts '["10.0.0.8 nas.lan"]'
-        pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan"]'"#,
-    );
-    until_addresses(&a, "files.lan", "10.0.0.8");
-    a.run("router-hosts init --entries follow");
-
-    let shown = typed(&a, "router-hosts dns follow", "\n\n");
-    assert!(
-        shown.contains("Keep editing") && !shown.contains("warning"),
-        "{shown}"
-    );
-    a.run("grep cname=files.lan /etc/pihole/pihole.toml; grep -F '[shared_list]' /etc/router-hosts/node.toml");
-    a.run("router-hosts host update nas.lan --ip 10.0.0.9");
-    until_addresses(&a, "files.lan", "10.0.0.9");
 }
 
 #[test]
@@ -246,13 +165,15 @@ fn only_a_following_node_may_read_home_directories_also_after_an_upgrade() {
     let prepare = "router-hosts dns prepare --install";
     form(&a, &[]);
     a.run(&format!("{prepare}; test ! -e {drop_in}"));
-    a.run(&format!("router-hosts dns follow --yes; {is_installed}"));
+    a.run(&format!(
+        "router-hosts dns follow --entries read-only; {is_installed}"
+    ));
     a.run(&format!("rm {drop_in}; {prepare}; {is_installed}"));
     a.run(&format!(
         "router-hosts dns follow --off; test ! -e {drop_in}"
     ));
     a.run(&format!(
-        "router-hosts dns follow --yes; router-hosts cluster leave --yes; test ! -e {drop_in}"
+        "router-hosts dns follow --entries read-only; router-hosts cluster leave --yes; test ! -e {drop_in}"
     ));
 }
 

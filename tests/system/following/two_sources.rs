@@ -10,7 +10,7 @@ with_each_resolver!(
     a_renamed_or_moved_entry_ends_with_one_writer,
     a_cname_that_leaves_its_writer_moves_to_the_other_resolver,
     two_sites_keep_their_own_address_for_one_name,
-    a_setup_offers_to_disable_the_copies,
+    a_deletion_disables_the_copies_of_a_joined_machine,
     a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is,
 );
 
@@ -26,7 +26,7 @@ fn a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is(resolver: R
         &format!("nas.lan ({})", resolver.place(1)),
     );
 
-    a.run("router-hosts dns follow --yes");
+    a.run("router-hosts dns follow --entries read-only");
     until_no_problem(&a, "FOLLOW_REPEATED");
     resolver.deploy(&a, "");
     until_addresses(&a, "nas.lan", "");
@@ -47,11 +47,9 @@ fn a_zone_file_that_only_one_resolver_has_is_reported() {
     form(&a, &[&b]);
     let place = "/etc/unbound/unbound.conf.d/zone.conf:3";
     until_problem(&b, "FOLLOW_UNSUPPORTED", place);
-    for command in ["migrate --dry-run", "dns follow --yes"] {
-        a.run(&format!(
-            "router-hosts {command} -f table 2>&1 | grep {place}"
-        ));
-    }
+    a.run(&format!(
+        "router-hosts dns follow -f table 2>&1 | grep {place}"
+    ));
     until_problem(&b, "FOLLOW_UNSUPPORTED", place);
 }
 
@@ -105,7 +103,7 @@ fn a_renamed_or_moved_entry_ends_with_one_writer(resolver: Resolver) {
     form(&a, &[&b, &c]);
     for machine in [&a, &b] {
         resolver.deploy(machine, &entry("one.lan"));
-        machine.run("router-hosts dns follow --yes");
+        machine.run("router-hosts dns follow --entries read-only");
     }
 
     // First at the writer, and then the reverse.
@@ -147,7 +145,7 @@ fn a_cname_that_leaves_its_writer_moves_to_the_other_resolver(resolver: Resolver
     form(&a, &[&b]);
     for machine in [&a, &b] {
         resolver.deploy(machine, super::A);
-        machine.run("router-hosts dns follow --yes");
+        machine.run("router-hosts dns follow --entries read-only");
     }
     resolver.deploy(&a, &super::A.replace("cname=files.lan,nas.lan", ""));
     a.until("router-hosts host get files.lan | grep applied-by:resolver=b");
@@ -182,58 +180,30 @@ fn two_sites_keep_their_own_address_for_one_name(resolver: Resolver) {
     until_own_answers();
 }
 
-fn a_setup_offers_to_disable_the_copies(resolver: Resolver) {
+fn a_deletion_disables_the_copies_of_a_joined_machine(resolver: Resolver) {
     let switch = Switch::boot();
     let a = resolver.machine(&switch, "a", 11);
     resolver.deploy(&a, super::A);
-    a.run("router-hosts init --entries read-only");
+    let token = a.json("router-hosts init --connect")["next"]["token"].take();
     let b = resolver.machine(&switch, "b", 12);
     let entries = format!("{} host-record=tv.lan,10.0.0.5", super::A);
     resolver.deploy(&b, &entries);
-    let token = a.json("router-hosts invite")["token"].take();
-    let join = |flag: &str, keys: &str| {
-        let (shown, succeeded) = b.type_keys(&format!("router-hosts join {token} {flag}"), keys);
-        assert!(succeeded, "{shown}");
-        shown
-    };
-    let file = || b.run(&format!("cat {}", resolver.file()));
-
-    for (flag, keys, follows) in [
-        ("--connect --entries leave", "n\n\n", false),
-        ("", "k\n\n", true),
-        ("--entries read-only", "\n\n", true),
-    ] {
-        let shown = join(flag, keys);
-        assert_eq!(file(), resolver.text(&entries), "{shown}");
-        let stopped = b.json("router-hosts dns follow --off");
-        assert_eq!(stopped["changed"], follows, "{shown}");
-    }
-
-    let shown = join("", "\n\n");
-    assert!(
-        shown.contains("repeats entries of the resolver on a"),
-        "{shown}"
+    b.run(&format!("router-hosts join {token} --connect"));
+    assert_eq!(
+        b.run(&format!("cat {}", resolver.file())),
+        resolver.text(&entries)
     );
-    assert_eq!(shown.matches("[Y/").count(), 1, "{shown}");
-    let names = "nas.lan files.lan wiki.apps.lan tv.lan";
-    assert_eq!(addresses(&b, names), "10.0.0.7 10.0.0.7 10.0.0.9 10.0.0.5");
     b.run("router-hosts host get tv.lan | grep applied-by:resolver=b");
 
-    // No copy revives a deleted name.
-    resolver.deploy(&a, "");
+    a.until("router-hosts record delete '*.apps.lan' A --move");
+    a.until("router-hosts host delete apps.lan --move");
     for machine in [&a, &b] {
-        until_addresses(machine, names, "10.0.0.5");
+        until_addresses(machine, "wiki.apps.lan tv.lan", "10.0.0.5");
     }
-
-    resolver.deploy(&a, super::A);
-    until_addresses(&b, "nas.lan", "10.0.0.7");
-    b.run("router-hosts migrate --undo --yes");
-    assert_eq!(file(), resolver.text(&entries));
-    b.run("router-hosts host get nas.lan | grep applied-by:resolver=a");
 }
 
 #[test]
-fn a_second_pi_hole_shares_its_list_and_disables_its_copies() {
+fn a_second_pi_hole_shares_its_list_and_keeps_its_copies() {
     let switch = Switch::boot();
     let [a, b] = [("a", 11), ("b", 12)].map(|(name, number)| {
         let machine = super::machine(&switch, name, number);
@@ -251,6 +221,7 @@ fn a_second_pi_hole_shares_its_list_and_disables_its_copies() {
 
     let settings = b.run("cat /etc/pihole/pihole.toml");
     assert!(settings.contains("10.0.0.8 nas.lan"), "{shown}");
-    assert!(!settings.contains("cname=files.lan"), "{shown}");
+    assert!(settings.contains("shared-by"), "{shown}");
+    assert!(settings.contains("cname=files.lan"), "{shown}");
     assert_eq!(addresses(&b, "files.lan"), "10.0.0.8");
 }

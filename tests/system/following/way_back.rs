@@ -11,7 +11,7 @@ fn the_names_of_a_removed_node_go_to_the_resolver_that_gets_its_files_later() {
     deploy(&b, &format!("{A} host-record=tv.lan,10.0.0.5"));
     form(&a, &[&b]);
     for machine in [&a, &b] {
-        machine.run("router-hosts dns follow --yes");
+        machine.run("router-hosts dns follow --entries read-only");
     }
     b.run("router-hosts cluster leave --yes");
     a.until("router-hosts host update tv.lan --comment mine");
@@ -34,7 +34,7 @@ fn the_remedy_for_a_repeated_entry_gives_the_name_back_to_the_resolver() {
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, A);
     form(&a, &[]);
-    a.run("router-hosts dns follow --yes; router-hosts host take-over nas.lan");
+    a.run("router-hosts dns follow --entries read-only; router-hosts host take-over nas.lan");
 
     Printed::of("FollowRepeated", "repeats nas.lan", &[&a]).ends_it();
     deploy(&a, "address=/apps.lan/10.0.0.9");

@@ -243,8 +243,11 @@ fn another_linux_disables_lines_and_starts_again_after_a_typed_cname() {
         echo 10.0.0.9 made.lan >/run/made; echo addn-hosts=/run/made >>/etc/dnsmasq.conf; systemctl restart dnsmasq; {deploy}"
     ));
     super::add_linux(&node, &linux);
-    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
-    node.fails("router-hosts host delete tv.lan --move", &["--allow-edits"]);
+    node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
+    node.fails(
+        "router-hosts host delete tv.lan --move",
+        &["--entries follow"],
+    );
     linux.run(&format!("touch {HOME}/allow-edits"));
     until_movable(&node, "tv.lan");
     node.fails("router-hosts host delete made.lan --move", &["generated"]);
@@ -283,16 +286,16 @@ fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
     router.add(&node);
     router.install_receiver(include_str!("../../released/receiver-0.9.0.sh"));
     router.run(&format!("rm {HOME}/disable"));
-    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     node.run("router-hosts record add '*.more.lan' A 10.0.0.98");
     until_addresses(&node, "a.more.lan", "10.0.0.98");
     node.fails(
         "router-hosts host delete git.lan --move",
-        &["--allow-edits"],
+        &["--entries follow"],
     );
 
     node.run(&format!(
-        "{TYPING} router-hosts dns follow --router 192.168.1.2 --allow-edits --yes"
+        "{TYPING} router-hosts dns follow --router 192.168.1.2 --entries follow"
     ));
     until_movable(&node, "git.lan");
     router.add(&node);

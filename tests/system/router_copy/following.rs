@@ -68,7 +68,7 @@ fn the_backup_of_a_router_deletes_no_later_name() {
     };
     router.run(&format!("{SECTIONS}; /etc/init.d/dnsmasq restart"));
     router.add(&node);
-    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     enter(&router, "tv.lan", "10.0.0.7");
     router.run("tar -czf /root/backup.tgz -C / etc/config etc/dropbear etc/router-hosts-copy");
     let restore = "tar -xzf /root/backup.tgz -C /";
@@ -114,7 +114,7 @@ fn another_node_follows_the_router_while_its_own_is_off() {
     };
     deploy("host-record=tv.lan,10.0.0.7 host-record=radio.lan,10.0.0.9");
     router.add(&first);
-    first.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    first.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     until_answers(&second, 12, "tv.lan radio.lan", "10.0.0.7 10.0.0.9");
     until_no_problem(&second, "LEARNER");
 
@@ -147,7 +147,7 @@ fn a_router_whose_hosts_are_all_followed_from_it_is_confirmed() {
     router.add(&node);
     until_problem(&node, "FOLLOW_REPEATED", "nas.lan (LuCI");
 
-    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     node.until("router-hosts host get nas.lan | grep resolver=router");
     // A new check has asked for no host of the copy.
     node.run("systemctl restart router-hosts");
@@ -158,7 +158,7 @@ fn a_router_whose_hosts_are_all_followed_from_it_is_confirmed() {
 fn router_add_offers_to_disable_the_copies() {
     let switch = Switch::boot();
     let node = first_node(&switch);
-    node.run("echo 10.0.0.7 tv.lan >>/etc/hosts; router-hosts dns follow --yes");
+    node.run("echo 10.0.0.7 tv.lan >>/etc/hosts; router-hosts dns follow --entries read-only");
     let router = Router::boot(&switch, 2);
     router.run(&format!(
         "{SECTIONS}; printf '%s\n' host-record=tv.lan,10.0.0.7 host-record=radio.lan,10.0.0.8 >/etc/dnsmasq.conf
@@ -222,8 +222,11 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
     };
     assert_eq!(follow("--if-not-exists")["allows_edits"], true);
     follow("--off");
-    assert_eq!(follow("--yes")["allows_edits"], false);
-    assert_eq!(follow("--allow-edits")["allows_edits"], true);
+    assert_eq!(follow("--entries read-only")["allows_edits"], false);
+    assert_eq!(follow("--entries follow")["allows_edits"], true);
+    assert_eq!(follow("--entries read-only")["allows_edits"], false);
+    follow("--off");
+    assert_eq!(follow("")["allows_edits"], true);
 
     router.reset();
     deploy(&router, "");

@@ -21,9 +21,7 @@ fn a_router_with_a_copy_hands_its_sections_over() {
     };
     home.reload_without_a_range("/etc/ranges");
     home.edit_the_lease_of_an_ordinary_host();
-    home.migrate_and_undo(&format!(
-        "{TYPING} router-hosts migrate --router 192.168.1.2 --yes"
-    ));
+    home.edit_entries();
     home.leave(&format!(
         "{TYPING} router-hosts router remove 192.168.1.2 --keep-names"
     ));
@@ -49,7 +47,7 @@ fn a_router_with_a_node_hands_its_sections_over() {
     };
     home.reload_without_a_range("/etc/dnsmasq.conf");
     home.edit_the_lease_of_an_ordinary_host();
-    home.migrate_and_undo("router-hosts migrate --yes");
+    home.edit_entries();
     home.leave("router-hosts cluster leave --yes --keep-names");
 }
 
@@ -159,20 +157,9 @@ impl Home<'_> {
         assert_eq!(host["disabled"], false);
     }
 
-    fn migrate_and_undo(&self, migrate: &str) {
-        self.run_after_luci(migrate);
-        assert!(!self.sections().contains("git.lan"));
-        assert!(!self.is_followed());
-        self.until_both_answer(NAMES, ANSWERS);
-
-        // The static leases stay for odhcpd.
+    fn edit_entries(&self) {
         self.edit("s/1.60/1.61/");
         until_answers(self.other, 11, "pc.lan", "192.168.1.61");
-
-        // This drops the disabled sections.
-        (self.on_router)("uci commit dhcp");
-        self.run_after_luci(&format!("{migrate} --undo"));
-        assert!(self.is_followed());
         self.edit("s/1.41/1.42/");
         self.until_both_answer("git.lan", "192.168.1.42");
         self.until_both_answer(NAMES, ANSWERS);

@@ -31,7 +31,6 @@ pub(super) const GROUPS: &[Group] = &[
 /// Flags that only `--help` lists.
 const RARE: &[&str] = &[
     "allow-checks",
-    "allow-edits",
     "answer",
     "base",
     "base-port",

@@ -45,7 +45,7 @@ pub(super) fn all(
     let dhcp_servers = super::dhcp_servers::DhcpServers::of(status);
     all.extend(dhcp_servers.lease_advice(machines));
     all.extend(dhcp_servers.advice());
-    all.extend(services.iter().flat_map(super::migration_advice));
+    all.extend(services.iter().flat_map(super::unshared_advice));
     all.extend(super::site::dangers(machines));
     all.extend(super::site::upstream_at_other_sites(judgement));
     all.extend(services.iter().flat_map(super::site::machine_names));

@@ -90,8 +90,8 @@ fn incomplete_name(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice>
     );
     match completion {
         Completion::Connect => None,
-        Completion::Migrate => {
-            let command = as_root(&["migrate"], [machine]);
+        Completion::Follow => {
+            let command = as_root(&["dns", "follow"], [machine]);
             Some(advice(Level::Risk, &text, &command, &[machine]))
         }
         Completion::Alias => {

@@ -4,12 +4,12 @@ use super::advice::{advice, as_root};
 use diagnosis::dns::{Service, Unshared};
 use diagnosis::wire;
 use findings::connection::ResolverKind;
-use findings::faults::resolver::{MOVE_HELD_ENTRIES, SHARE_AS_REWRITES};
+use findings::faults::resolver::{ADD_UNFOLLOWED, SHARE_AS_REWRITES};
 use findings::listed;
 use reports::doctor::{Advice, Level};
 
 /// One step for each machine of `service` whose resolver has names that the cluster lacks.
-pub fn migration_advice(service: &Service<'_>) -> Vec<Advice> {
+pub fn unshared_advice(service: &Service<'_>) -> Vec<Advice> {
     let condition = match service.virtual_address() {
         Some(address) => format!("while another machine holds {address}"),
         None => "when they ask another machine".to_owned(),
@@ -20,27 +20,26 @@ pub fn migration_advice(service: &Service<'_>) -> Vec<Advice> {
             names.truncate(NAMES_SHOWN_MAX);
             names.push("more");
         }
-        let mut text = format!(
+        let text = format!(
             "The resolver of {} has names that the cluster lacks: {}. Devices can lose them {condition}",
             machine.name(),
             listed(&names)
         );
-        if wire::machine(machine.node).connection.kind == Some(ResolverKind::AdGuard) {
-            let text = format!("{text}: {SHARE_AS_REWRITES}");
-            steps.push(Advice {
-                command: None,
-                ..advice(Level::Risk, &text, "", &[machine])
-            });
+        let is_adguard = wire::machine(machine.node).connection.kind == Some(ResolverKind::AdGuard);
+        if !is_adguard && machine.can_begin_following() {
+            let command = as_root(&["dns", "follow"], [machine]);
+            steps.push(advice(Level::Risk, &text, &command, &[machine]));
             continue;
         }
-        let words: &[&str] = if machine.can_begin_following() {
-            &["dns", "follow"]
+        let by_hand = if is_adguard {
+            SHARE_AS_REWRITES
         } else {
-            text += &format!("; {MOVE_HELD_ENTRIES}");
-            &["migrate"]
+            ADD_UNFOLLOWED
         };
-        let command = as_root(words, [machine]);
-        steps.push(advice(Level::Risk, &text, &command, &[machine]));
+        steps.push(Advice {
+            command: None,
+            ..advice(Level::Risk, &format!("{text}: {by_hand}"), "", &[machine])
+        });
     }
     steps
 }

@@ -19,8 +19,8 @@ pub struct IncompleteName {
 pub enum Completion {
     /// `dns connect` copies the domain.
     Connect,
-    /// `migrate` adds the name to the rewrites of AdGuard Home.
-    Migrate,
+    /// `dns follow` adds the name to the rewrites of AdGuard Home.
+    Follow,
     /// The resolver cannot take the domain, so the host needs an alias.
     Alias,
 }
@@ -60,7 +60,7 @@ impl Machine<'_> {
         let kind = wire::machine(self.node).connection.kind;
         let takes_domain = check.is_unbound || kind.is_some_and(ResolverKind::has_dnsmasq);
         let completion = if has_rewrites && !own.has_domain() {
-            Completion::Migrate
+            Completion::Follow
         } else if takes_domain && (!own.has_domain() || has_domain_of(&name)) {
             Completion::Connect
         } else {

@@ -16,13 +16,11 @@ pub struct Unshared<'a> {
 }
 
 impl Machine<'_> {
-    /// Whether its node has `dns follow`, which came with version 0.9, and does not follow its resolver yet.
+    /// Whether its node does not follow its resolver yet.
     pub fn can_begin_following(&self) -> bool {
-        let numbers = self.node.version.split('.');
-        let numbers: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
         let mut following = self.node.following.iter();
         let own = FollowedFrom::Node(&self.node.name);
-        numbers >= vec![0, 9] && !following.any(|report| report.resolver(&self.node.name) == own)
+        !following.any(|report| report.resolver(&self.node.name) == own)
     }
 }
 

@@ -72,45 +72,12 @@ async fn stored_answers_show_a_changed_local_address_with_its_line_but_no_public
 }
 
 #[tokio::test]
-async fn a_difference_belongs_to_the_step_that_has_made_it() {
-    let ask = |last| SavedAnswers::ask(home(last), questions_of("10.0.0.7 nas.lan"), &|_, _| ());
-    // The address ends in 7 before connecting, and in 8 after it.
-    let counts = async |cluster_name: &str, last| {
-        let mut saved = ask(8).await.unwrap();
-        saved.start_from(ask(7).await.unwrap());
-        saved.allow(Connecting {
-            cluster_names: [cluster_name.to_owned()].into(),
-            ..Connecting::default()
-        });
-        let found = saved.compare(home(last), &|_, _| ()).await;
-        [
-            found.differences,
-            found.connection_differences,
-            found.cluster_differences,
-        ]
-        .map(|list| list.len())
-    };
-    assert_eq!(
-        tokio::join!(
-            counts("tv", 7),
-            counts("*.lan", 9),
-            counts("tv", 8),
-            counts("*.lan", 8)
-        ),
-        ([0, 0, 0], [1, 0, 0], [0, 1, 0], [0, 0, 1])
-    );
-}
-
-#[tokio::test]
 async fn connecting_explains_only_a_new_name_of_the_cluster_that_comes_with_it() {
-    let is_harmless = async |domain: &str, is_connected| {
+    let is_harmless = async |domain: &str| {
         let questions = questions_of(&format!("domain={domain}\n10.0.0.7 nas.lan"));
         let asked = SavedAnswers::ask(server(|_| ()), questions, &|_, _| ());
         let mut saved = asked.await.unwrap();
         saved.retain_names(|name, _| name == "nas.lan");
-        if is_connected {
-            saved.start_from(saved.clone());
-        }
         saved.allow(Connecting {
             cluster_names: ["nas".to_owned()].into(),
             ..Connecting::default()
@@ -118,24 +85,8 @@ async fn connecting_explains_only_a_new_name_of_the_cluster_that_comes_with_it()
         saved.compare(home(7), &|_, _| ()).await.is_same()
     };
     assert_eq!(
-        tokio::join!(
-            is_harmless("lan", false),
-            is_harmless("home", false),
-            is_harmless("lan", true)
-        ),
-        (true, false, false)
-    );
-}
-
-#[tokio::test]
-async fn the_summary_says_that_the_answers_before_connecting_are_unknown() {
-    let asked = SavedAnswers::ask(home(7), questions_of("10.0.0.7 nas.lan"), &|_, _| ());
-    let mut saved = asked.await.unwrap();
-    saved.start_from(SavedAnswers::default());
-    let summary = saved.compare(home(7), &|_, _| ()).await.to_string();
-    assert!(
-        summary.ends_with("no answer could be saved before it."),
-        "{summary}"
+        tokio::join!(is_harmless("lan"), is_harmless("home")),
+        (true, false)
     );
 }
 

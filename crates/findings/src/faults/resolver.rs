@@ -54,11 +54,9 @@ pub enum ResolverFault {
         /// The virtual address that the two machines share.
         address: Option<String>,
         machine: Machine,
-        /// Whether the node has `dns follow`, and does not follow its resolver yet.
+        /// Whether the node does not follow its resolver yet.
         can_follow: bool,
     },
-    /// A migration or its rollback has begun, and no command continues it.
-    MigrationUnfinished(Machine),
     /// Only this resolver has the `names` of its own machine, which shares the virtual `address` with `options`.
     MachineNameUnshared {
         names: Vec<String>,
@@ -211,17 +209,6 @@ impl ResolverFault {
                 machine,
                 can_follow,
             } => unshared(names, address.as_deref(), machine, *can_follow),
-            Self::MigrationUnfinished(machine) => {
-                let fact = format!(
-                    "a migration on {node} is unfinished, so its resolver may give changed answers"
-                );
-                let remedy = machine
-                    .run(Task::RunAsRoot(&["migrate"]), "finish the migration")
-                    .noting("to go back instead, add --undo");
-                Code::MigrationUnfinished
-                    .remarks(fact, remedy)
-                    .advised(": ")
-            }
             Self::MachineNameUnshared {
                 names,
                 address,
@@ -280,10 +267,7 @@ fn deleted_name_answered(lines: &[String], machine: &Machine) -> Description {
         machine.name,
         lines.join(", ")
     );
-    let remedy = machine.run(
-        Task::RunAsRoot(&["migrate"]),
-        "delete that entry, and restart the resolver",
-    );
+    let remedy = Remedy::by_hand("delete that entry, and restart the resolver");
     Code::DeletedNameAnswered
         .remarks(fact, remedy)
         .advised(": ")
@@ -317,8 +301,9 @@ pub(super) fn unshared_fact(resolver: &str, names: &[String], address: Option<&s
     )
 }
 
-/// The note beside `migrate`. Only its journal knows such entries, and no node can read that.
-pub const MOVE_HELD_ENTRIES: &str = "if the migration holds entries back, add --accept-differences";
+/// The step for the names of a followed resolver that the cluster has not taken.
+pub const ADD_UNFOLLOWED: &str = "the cluster follows that resolver, but has not taken these entries: change them, or add the names \
+    with `router-hosts host add` or `router-hosts record add`";
 
 fn unshared(
     names: &[String],
@@ -331,16 +316,9 @@ fn unshared(
         Remedy::by_hand(SHARE_AS_REWRITES)
     } else if can_follow {
         let task = Task::RunAsRoot(&["dns", "follow"]);
-        machine.run(task, "set `follow.resolver`").noting(&format!(
-            "let the cluster follow the entries, or move them there with `router-hosts migrate`; {MOVE_HELD_ENTRIES}"
-        ))
+        machine.run(task, "set `follow.resolver`")
     } else {
-        machine
-            .run(
-                Task::RunAsRoot(&["migrate"]),
-                "import the entries of the resolver",
-            )
-            .noting(MOVE_HELD_ENTRIES)
+        Remedy::by_hand(ADD_UNFOLLOWED)
     };
     Code::NamesUnshared.remarks(fact, remedy).advised(": ")
 }
@@ -501,7 +479,7 @@ impl WrongAnswer {
 pub const FORWARD_ZONES: &str =
     "give it the rules that `router-hosts dns connect other` prints, and empty its cache";
 
-/// The step for the names that only one AdGuard Home has. `migrate` leaves them alone.
+/// The step for the names that only one AdGuard Home has. Sharing leaves them alone.
 pub const SHARE_AS_REWRITES: &str = "enter each name of its custom filtering rules as a DNS rewrite. If a name has a rewrite \
     already, add it with `router-hosts record add`";
 

@@ -35,7 +35,7 @@ pub enum RouterFault {
     /// The router has `names` in its own files that the cluster and another resolver of its site lack.
     NamesUnshared {
         names: Vec<String>,
-        /// The node that looks after it, if that has `dns follow`, and does not follow it yet.
+        /// The node that looks after it, if that does not follow it yet.
         follower: Option<String>,
     },
     /// The router lacks data of `names`, although it gets those names.
@@ -154,17 +154,13 @@ impl RouterFault {
             }
             Self::NamesUnshared { names, follower } => {
                 let fact = unshared_fact(&format!("the router {router}"), names, None);
-                let migrate = command(&["migrate", "--router", router]);
                 let follow = command(&["dns", "follow", "--router", router]);
                 let remedy = match follower {
-                    Some(node) => format!("run `{follow}` as root on {node}, or `{migrate}`"),
-                    None => format!("run `{migrate}`"),
+                    Some(node) => format!("run `{follow}` as root on {node}"),
+                    None => super::resolver::ADD_UNFOLLOWED.to_owned(),
                 };
                 Code::NamesUnshared
-                    .remarks(
-                        fact,
-                        Remedy::ByHand(remedy).noting(super::resolver::MOVE_HELD_ENTRIES),
-                    )
+                    .remarks(fact, Remedy::ByHand(remedy))
                     .advised(": ")
             }
             Self::NamesMissing { names, difference } => {

@@ -68,7 +68,7 @@ impl SharedListFault {
             }
             ListFault::RowReturned { .. } => "change that name with router-hosts".to_owned(),
             ListFault::LoginRefused { url } => format!(
-                "run `router-hosts migrate --url {url}` on {name}, which asks for the login"
+                "run `router-hosts dns follow --url {url}` on {name}, which asks for the login"
             ),
             ListFault::LoginBlocked { .. } => {
                 format!("wait, or restart {program}; sharing then continues by itself")
@@ -85,7 +85,7 @@ impl SharedListFault {
                 "give {name} such an address, or add a rewrite from {name} to {kind} in {program}"
             ),
             ListFault::Contested { url } => {
-                format!("run `router-hosts migrate --unshare --url {url}` on {name}")
+                format!("run `router-hosts dns follow --off --url {url}` on {name}")
             }
             ListFault::Unusable { .. } if !url.is_empty() => {
                 format!("make {program} answer at that URL; sharing then continues by itself")

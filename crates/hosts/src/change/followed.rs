@@ -211,11 +211,11 @@ impl fmt::Display for FollowedRejection {
         out.write_str(". To permit edits on any node, run ")?;
         match self.home() {
             FollowedFrom::Node(node) => {
-                write!(out, "`router-hosts dns follow --allow-edits` on {node}")
+                write!(out, "`router-hosts dns follow --entries follow` on {node}")
             }
             FollowedFrom::Router(router) => write!(
                 out,
-                "`router-hosts dns follow --allow-edits --router {}` on the node that follows it",
+                "`router-hosts dns follow --entries follow --router {}` on the node that follows it",
                 shell::word(router)
             ),
         }

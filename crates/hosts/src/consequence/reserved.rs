@@ -29,7 +29,7 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
 /// The manual tells users to set the tags of files, DNS keys and machines, so these get no warning.
 fn effect(tag: &Tag, row: &Host) -> Option<String> {
     if tag.is_claim() {
-        return Some("`migrate` takes it for a mark of its own; choose another tag".to_owned());
+        return Some("migrations have used it as a mark; choose another tag".to_owned());
     }
     let Some(Home::Resolver(source)) = tag.home() else {
         return None;

@@ -76,13 +76,16 @@ fn the_rejection_names_the_home_and_the_command_that_gives_consent() {
     assert_eq!(
         world.run(&delete(id)).unwrap_err().to_string(),
         "nas.lan lives in the resolver on attic: edit it there. To permit edits on any node, run \
-         `router-hosts dns follow --allow-edits` on attic"
+         `router-hosts dns follow --entries follow` on attic"
     );
 
     let (mut world, id) = with_followed_host(&Owner::of_router("gw"));
     let message = world.run(&delete(id)).unwrap_err().to_string();
     assert!(message.contains("lives in the router gw:"), "{message}");
-    assert!(message.contains("--allow-edits --router gw`"), "{message}");
+    assert!(
+        message.contains("--entries follow --router gw`"),
+        "{message}"
+    );
 }
 
 #[test]

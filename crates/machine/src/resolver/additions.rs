@@ -87,7 +87,7 @@ pub(super) const HEAD: &str = "# `router-hosts dns connect --undo` removes all o
 /// The beginning of the comment with the address of the machine's own line.
 const OWN_ADDRESS: &str = "# In /etc/hosts instead of 127.0.1.1: ";
 
-/// The comment of a migration that has made the first connection.
+/// The comment of a first connection that could not take the settings of the site.
 const SITE_DEFERRED: &str = "# The next `dns connect --apply` takes the settings of the site.";
 
 /// The shared stores in the order of their edits, each with the beginning of the comment that records a line.

@@ -133,8 +133,8 @@ impl fmt::Display for Loss {
     }
 }
 
-/// The most names that are asked for, and the most in one domain. During `migrate`, they share Pi-hole's rate limit with
-/// the questions of that command.
+/// The most names that are asked for, and the most in one domain. They share Pi-hole's rate limit with the questions
+/// of a setup.
 const NAMES_MAX: usize = 60;
 const NAMES_OF_DOMAIN_MAX: usize = 8;
 

@@ -8,7 +8,6 @@ use super::step::Step;
 use crate::system::own_node::config_path;
 use dnsmasq::{Scope, Settings};
 use hosts::{Hostname, sort};
-use migrate::LeaseNames;
 use node_config::config::{Config, usual_lease_files};
 use reports::failure::Failure;
 use std::fs;
@@ -85,8 +84,17 @@ pub(super) fn leftover_file(resolver: &Resolver, config: &Config) -> Option<Path
     }
 
     let now = UNIX_EPOCH.elapsed().unwrap_or_default();
-    let names = LeaseNames::parse(&settings::text(file));
-    names.has_name_at(now.as_secs()).then(|| file.to_owned())
+    has_name_at(&settings::text(file), now.as_secs()).then(|| file.to_owned())
+}
+
+/// Whether the `text` of a lease file has an IPv4 lease with a name that lasts beyond this Unix time.
+fn has_name_at(text: &str, seconds: u64) -> bool {
+    let leases = text.lines().filter_map(::leases::DnsmasqLine::parse);
+    let named = leases.filter(|lease| lease.name != "*" && !lease.address.contains(':'));
+    // The expiry 0 stands for no end.
+    named
+        .filter_map(|lease| lease.expiry.parse::<u64>().ok())
+        .any(|expiry| expiry == 0 || expiry > seconds)
 }
 
 pub(crate) const DNSMASQ_LEASES: &str = "/var/lib/misc/dnsmasq.leases";

@@ -20,7 +20,7 @@ use vip::rank::{CLAIMED, FULL};
 use vip::{Interfaces, hand_over};
 
 /// Keeps the virtual IPs on other machines. Dropping it blocks until they are back, for [`RETURN_TIME`] at most, because the
-/// next step may take names from the standby, as the undo of a migration does.
+/// next step may take names from the standby.
 #[must_use]
 #[derive(Default)]
 pub(crate) struct HandOver {

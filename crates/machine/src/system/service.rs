@@ -147,7 +147,7 @@ impl Service {
     pub(crate) fn tell(self, verb: &str, name: &str) -> Result<(), Failure> {
         match self {
             Self::Systemd => {
-                // A migration can exceed the start limit of a resolver's unit, which would leave it stopped.
+                // The job can exceed the start limit of a resolver's unit, which would leave it stopped.
                 if verb == "restart"
                     && name != NODE
                     && let Err(failure) = run(&["systemctl", "reset-failed", name])

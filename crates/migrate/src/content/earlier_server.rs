@@ -132,4 +132,4 @@ impl Content {
     }
 }
 
-const STILL_ANSWERS: &str = "a resolver with this file ignores later changes in the cluster: run `router-hosts migrate` on its machine, or delete the file";
+const STILL_ANSWERS: &str = "a resolver with this file ignores later changes in the cluster: run `router-hosts dns follow` on its machine, or delete the file";

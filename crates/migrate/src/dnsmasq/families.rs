@@ -1,7 +1,7 @@
 //! Finds the names to which `address=` gives only an IPv6 address, in a domain that dnsmasq forwards.
 //!
-//! dnsmasq asks its upstream server for the IPv4 address of such a name, and a host has no public answers. `migrate`
-//! observes this loss. `import` cannot ask the resolver of its file, and warns instead.
+//! dnsmasq asks its upstream server for the IPv4 address of such a name, and a host has no public answers.
+//! `import` cannot ask the resolver of its file, and warns instead.
 
 use hosts::sort;
 use std::collections::{BTreeMap, BTreeSet};

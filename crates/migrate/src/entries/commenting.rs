@@ -50,18 +50,6 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
     }
 }
 
-/// Adds the part of a disabled `entry` that returns, above its line.
-pub(super) fn with_remainder(text: &str, entry: &str, remainder: &str) -> Result<String, String> {
-    let mut lines = Vec::from_iter(text.split_inclusive('\n'));
-    let index = lines.iter().position(|line| {
-        line.strip_prefix(MARK)
-            .is_some_and(|disabled| disabled.trim_start().starts_with(entry))
-    });
-    let added = format!("{remainder}\n");
-    lines.insert(index.ok_or_else(|| gone(entry))?, &added);
-    Ok(lines.concat())
-}
-
 fn gone(line: &str) -> String {
     format!("the disabled line `{}` was changed or deleted", shown(line))
 }
@@ -89,7 +77,7 @@ pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
     disabled(current, &numbers)
 }
 
-/// The numbered lines outside the node's block, which can have an exact copy of a migrated line.
+/// The numbered lines outside the node's block, which can have an exact copy of a disabled line.
 fn user_lines(text: &str) -> impl Iterator<Item = (u32, &str)> {
     let mut is_in_block = false;
     (1..).zip(text.lines()).filter(move |(_, line)| {

@@ -6,18 +6,17 @@
 use std::collections::BTreeMap;
 
 use dnsmasq::Word;
-use hosts::{Address, Host, HostFields, sort};
+use hosts::{Address, HostFields};
 use hosts_formats::Row;
 
 use super::item::{EntryKind, Item, Items};
 use crate::dnsmasq::{Setting, domains::Domains};
 
-/// The numbers of those among the `reserved` entries, beside the `imported` and the `existing` hosts.
+/// The numbers of those among the `reserved` entries, beside the `imported` hosts.
 pub(super) fn renamed(
     items: &Items<'_>,
     reserved: &[(u32, Address)],
     imported: &[Row],
-    existing: &[Host],
 ) -> Vec<u32> {
     let options = items
         .numbered()
@@ -25,13 +24,6 @@ pub(super) fn renamed(
         .filter_map(|(number, item)| Setting::parse(number, &item.text));
     let domains = Domains::new(options.filter(|setting| setting.name == "domain"));
 
-    let mut by_age = Vec::from_iter(
-        existing
-            .iter()
-            .filter(|row| row.enabled && !row.is_record()),
-    );
-    sort::by_key(&mut by_age, |host| (host.created, host.id));
-    let first_in_cluster = first_names(by_age.iter().map(|host| &host.fields));
     let first_in_files = first_names(imported.iter().map(|row| &row.host));
 
     let mut numbers = Vec::new();
@@ -41,9 +33,9 @@ pub(super) fn renamed(
         };
         let domain = domains.of(&address.to_string()).unwrap_or(DEFAULT_DOMAIN);
         let full = format!("{short}.{domain}");
-        let first = [first_in_cluster.get(address), first_in_files.get(address)];
-        let mut first = first.into_iter().flatten();
-        if first.any(|name| !name.eq_ignore_ascii_case(short) && !name.eq_ignore_ascii_case(&full))
+        if let Some(name) = first_in_files.get(address)
+            && !name.eq_ignore_ascii_case(short)
+            && !name.eq_ignore_ascii_case(&full)
         {
             numbers.push(*number);
         }

@@ -1,6 +1,6 @@
 //! Plans the edits that disable whole groups of entries, whose names were edited elsewhere (ADR 90).
 //!
-//! A group can be disabled if a migration would disable each of its entries without the user.
+//! A group can be disabled if the cluster can replace each of its entries, and their files are writable.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::groups::Groups;
 use super::item::{EntryKind, Item, Items};
 use super::reading::Reading;
-use super::{Cluster, Edit, Plan, SettingsFile, Syntax, Unreadable};
-use super::{commenting, local_rules, pihole_lists, shown, uci_sections};
+use super::{Cluster, Edit, SettingsFile, Syntax, Unreadable};
+use super::{commenting, generated, local_rules, pihole_lists, shown, uci_sections};
 
 /// The entries of a resolver, in the groups that move whole.
 pub struct EntryGroups<'a> {
@@ -58,7 +58,7 @@ impl<'a> EntryGroups<'a> {
     /// `keys` identifies the names of a row, and `why_read_only` gives the obstacle of a file that is not writable.
     ///
     /// # Errors
-    /// As [`super::plan`].
+    /// As [`super::own_rows`].
     pub fn of<K: IntoIterator<Item = String>>(
         files: &'a [SettingsFile],
         cluster: Cluster<'_>,
@@ -66,7 +66,7 @@ impl<'a> EntryGroups<'a> {
         why_read_only: impl Fn(&SettingsFile) -> String,
     ) -> Result<Self, Unreadable> {
         let items = Items::of(files)?;
-        let reading = Reading::of(&items, &BTreeSet::new(), Cluster::default())?;
+        let reading = Reading::of(&items, Cluster::default())?;
         let group_of = Groups::of(&items, &reading);
 
         let mut by_id = BTreeMap::<u32, Group>::new();
@@ -78,7 +78,7 @@ impl<'a> EntryGroups<'a> {
             group.names.extend(row.record_sets().map(|set| set.name));
         }
 
-        let migration = Reading::of(&items, &BTreeSet::new(), cluster)?;
+        let replacing = Reading::of(&items, cluster)?;
         let locks = pihole_lists::locks(files)?;
         for (number, item) in items.numbered() {
             let Some(group) = by_id.get_mut(&group_of.of_item(number)) else {
@@ -94,9 +94,9 @@ impl<'a> EntryGroups<'a> {
             let is_lease = item.kind == Some(EntryKind::Lease) && item.pinned.is_none();
             group.obstacle = if is_lease && reading.kept.contains_key(&number) {
                 Some("the cluster cannot store all of its static lease, such as options".to_owned())
-            } else if let Some(why) = migration.kept.get(&number) {
+            } else if let Some(why) = replacing.kept.get(&number) {
                 Some(why.clone())
-            } else if !migration.whole.contains(&number) {
+            } else if !replacing.whole.contains(&number) {
                 Some("the cluster cannot replace all that it says".to_owned())
             } else if !item.file.is_writable {
                 Some(why_read_only(item.file))
@@ -150,9 +150,11 @@ impl<'a> EntryGroups<'a> {
             all.extend(numbers);
         }
 
-        let mut plan = Plan::default();
-        plan.disable_all(self.files, &self.items, &all)?;
-        disabling.edits = plan.edits;
+        for file in self.files {
+            let items = all.iter().filter_map(|number| self.items.get(*number));
+            let entries = Vec::from_iter(items.filter(|item| item.file.path == file.path));
+            disabling.edits.extend(edit_without(file, &entries)?);
+        }
         disabling
             .edits
             .sort_by_key(|edit| edit.syntax == Syntax::PiHole);
@@ -162,7 +164,7 @@ impl<'a> EntryGroups<'a> {
     /// Adds the zones and rules that exist only for these entries. They would hide the rows of the cluster.
     fn with_rules(&self, entries: &BTreeSet<u32>) -> BTreeSet<u32> {
         let mut numbers = entries.clone();
-        numbers.extend(Plan::default().end_zones(&self.items, entries));
+        numbers.extend(generated::zone_lines(&self.items, entries));
         numbers.extend(local_rules::of_moved_records(
             &self.items,
             &self.reading.records,
@@ -205,6 +207,25 @@ fn gives_answers(item: &Item<'_>, reading: &Reading) -> bool {
         Some(EntryKind::Lease) => reading.serves_dhcp && item.addresses().next().is_some(),
         Some(_) => !item.is_blocking_or_local(),
     }
+}
+
+/// The edit that disables these `entries` of `file`; `None` if it would change nothing.
+fn edit_without(file: &SettingsFile, entries: &[&Item<'_>]) -> Result<Option<Edit>, Unreadable> {
+    if entries.is_empty() || !file.is_writable {
+        return Ok(None);
+    }
+    let after = if file.syntax == Syntax::PiHole {
+        pihole_lists::without(file, entries).map_err(|why| Unreadable::new(&file.path, why))?
+    } else {
+        let lines = entries.iter().flat_map(|entry| entry.lines.clone());
+        commenting::disabled(&file.text, &lines.collect())
+    };
+    Ok((after != file.text).then(|| Edit {
+        path: file.path.clone(),
+        syntax: file.syntax,
+        before: file.text.clone(),
+        after,
+    }))
 }
 
 /// The edit that disables `items` in a file which has only them.

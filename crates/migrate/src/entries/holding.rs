@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use super::item::{EntryKind, Form, Item, Items};
+use super::item::{EntryKind, Form, Item};
 
 /// Removes the entries of one file that block names, also by leading them to a server in the network.
 pub(super) fn remove_block_lists(items: &mut Vec<Item<'_>>) {
@@ -25,21 +25,6 @@ pub(super) fn remove_block_lists(items: &mut Vec<Item<'_>>) {
         item.held = Some("a loopback address blocks a name, or concerns only one machine");
         item.form == Form::Option && item.addresses().any(|address| address.is_loopback())
     });
-}
-
-/// The numbers of the entries with these identities, each with the reason.
-pub(super) fn suspected(items: &Items<'_>, identities: &[String]) -> BTreeMap<u32, String> {
-    let identities = BTreeSet::from_iter(identities);
-    items
-        .numbered()
-        .filter(|(_, item)| item.held.is_none() && identities.contains(&item.identity()))
-        .map(|(number, _)| {
-            (
-                number,
-                "an answer for its name or address differed".to_owned(),
-            )
-        })
-        .collect()
 }
 
 /// Holds the `redirect` zones of Unbound that have other data than addresses, with these data.

@@ -1,7 +1,5 @@
 //! The rows that the entries of a resolver stand for by themselves, for a cluster that follows them (ADR 86).
 
-use std::collections::BTreeSet;
-
 use hosts::HostFields;
 
 use super::groups::Groups;
@@ -33,10 +31,10 @@ pub struct OwnRow {
 /// Converts `files`, which are in the order in which the resolver reads them.
 ///
 /// # Errors
-/// As [`super::plan`].
+/// A file is invalid as a whole, or the entries exceed the limits of an import.
 pub fn own_rows(files: &[SettingsFile]) -> Result<OwnRows, Unreadable> {
     let items = Items::of(files)?;
-    let mut reading = Reading::of(&items, &BTreeSet::new(), Cluster::default())?;
+    let mut reading = Reading::of(&items, Cluster::default())?;
 
     let groups = Groups::of(&items, &reading);
     let mut rows = Vec::new();

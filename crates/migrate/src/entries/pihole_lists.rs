@@ -5,12 +5,11 @@ use std::collections::BTreeMap;
 use hosts::sort;
 use pihole::{
     CNAME_RECORDS, ComposeVariable, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, HOSTS, Lock,
-    Variables, rendered,
+    Variables,
 };
 
 use super::commenting::is_statement;
 use super::item::{Form, Item};
-use super::newer_entries::Superseded;
 use super::{Edit, SettingsFile, Syntax, Unreadable, shown};
 use crate::lines::Lines;
 use crate::text::check_config_size;
@@ -46,12 +45,8 @@ pub(super) fn items(file: &SettingsFile) -> Result<Vec<Item<'_>>, String> {
     Ok(items)
 }
 
-/// The text without these entries. `manual` gets an order for each list that only the user can change.
-pub(super) fn without(
-    file: &SettingsFile,
-    entries: &[&Item<'_>],
-    manual: &mut Vec<String>,
-) -> Result<String, String> {
+/// The text without these entries. A list that only the user can change stays as it is.
+pub(super) fn without(file: &SettingsFile, entries: &[&Item<'_>]) -> Result<String, String> {
     let document = parse(&file.text)?;
     let removed = sort::set(entries.iter().filter_map(|entry| entry.element));
     let mut changes = Vec::new();
@@ -60,24 +55,7 @@ pub(super) fn without(
         let numbered = old.iter().copied().enumerate();
         let kept = numbered.filter(|(index, _)| !removed.contains(&(key, *index)));
         let kept: Vec<_> = kept.map(|(_, value)| value).collect();
-        if kept == old {
-            continue;
-        }
-        let lock = document.lock(key, &Variables::default());
-        if lock == Some(Lock::Variable) {
-            let variable = ComposeVariable::new(key, &kept);
-            manual.push(format!(
-                "write `{}` into the compose file (if `environment:` is a list: `{}`), and run `docker compose up -d`",
-                variable.in_mapping(),
-                variable.in_list()
-            ));
-        } else if !file.is_writable || lock == Some(Lock::ReadOnly) {
-            manual.push(format!(
-                "set {key} to {} in {}, which is read-only",
-                rendered(key, &kept),
-                file.path
-            ));
-        } else {
+        if kept != old && document.lock(key, &Variables::default()).is_none() {
             changes.push((key, kept));
         }
     }
@@ -138,41 +116,6 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
                 ));
             }
             values.insert(index.min(values.len()), value);
-        }
-        changes.push((key, values));
-    }
-    edited(&document, &changes)
-}
-
-/// The text with only the remainders of these entries, which are in the order of their lists.
-/// Those that do not fit into the single host record of the `current` text become lines for dnsmasq.
-pub(super) fn with_remainders(
-    text: &str,
-    entries: &[Superseded<'_>],
-    current: &str,
-) -> Result<String, String> {
-    let has_host_record = !parse(current)?.list(HOST_RECORD).is_empty();
-    let mut further_lines = Vec::new();
-    let document = parse(text)?;
-    let mut changes = Vec::new();
-    for (key, _, prefix) in LISTS {
-        let mut values = document.list(key);
-        for entry in entries.iter().rev() {
-            if let Some((list, index)) = entry.item.element
-                && list == key
-            {
-                values.remove(index);
-                for remainder in entry.remainders.iter().rev() {
-                    if key == HOST_RECORD && (has_host_record || !values.is_empty()) {
-                        further_lines.push(remainder.as_str());
-                    } else {
-                        values.insert(index, remainder.strip_prefix(prefix).unwrap_or(remainder));
-                    }
-                }
-            }
-        }
-        if key == DNSMASQ_LINES {
-            values.append(&mut further_lines);
         }
         changes.push((key, values));
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use ::dnsmasq::{Settings, Switch};
-use hosts::{Address, ConflictMode, HostFields, Hostname, Mac, RecordType, sort};
+use hosts::{Address, HostFields, Hostname, Mac, RecordType, sort};
 use hosts_formats::{ParseFault, Row, hosts_file};
 
 use super::holding::NEEDS_ZONE;
@@ -18,7 +18,6 @@ use crate::{Existing, LeftOut, Needed, Take, WhyLeftOut, unbound};
 /// What the items say. All numbers and lines are those of [`Items::numbered`].
 #[derive(Default)]
 pub(super) struct Reading {
-    /// The hosts, and existing hosts with further aliases.
     pub(super) hosts: Vec<Row>,
     pub(super) records: Vec<(u32, HostFields)>,
     /// The names of the records that repeat a wildcard below a host.
@@ -27,8 +26,6 @@ pub(super) struct Reading {
     pub(super) whole: BTreeSet<u32>,
     /// The entries that stay, each with the reason.
     pub(super) kept: BTreeMap<u32, String>,
-    /// The aliases that have another target in the cluster.
-    pub(super) retargeted: Vec<u32>,
     /// Whether the settings are those of a DHCP server.
     pub(super) serves_dhcp: bool,
     /// The entries whose rows would change answers, such as a static lease that dnsmasq may never give.
@@ -36,16 +33,12 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    pub(super) fn of(
-        items: &Items<'_>,
-        excluded: &BTreeSet<u32>,
-        cluster: Cluster<'_>,
-    ) -> Result<Self, Unreadable> {
-        let first = Self::once(items, excluded, cluster)?;
+    pub(super) fn of(items: &Items<'_>, cluster: Cluster<'_>) -> Result<Self, Unreadable> {
+        let first = Self::once(items, &BTreeSet::new(), cluster)?;
         if first.withheld.is_empty() {
             return Ok(first);
         }
-        let mut reading = Self::once(items, &(excluded | &first.withheld), cluster)?;
+        let mut reading = Self::once(items, &first.withheld, cluster)?;
         reading.kept.extend(
             first
                 .kept
@@ -67,22 +60,6 @@ impl Reading {
             }
         }
         Ok(reading)
-    }
-
-    /// The names of the records that replace entries. A CNAME of a host counts: a reboot deletes the second hosts file.
-    pub(super) fn record_names(&self) -> impl Iterator<Item = String> {
-        self.records
-            .iter()
-            .filter(|(number, _)| self.whole.contains(number))
-            .map(|(_, row)| row.name().to_string())
-    }
-
-    /// The domains of the wildcards that replace entries.
-    pub(super) fn wildcard_domains(&self) -> impl Iterator<Item = Hostname> {
-        self.records
-            .iter()
-            .filter(|(number, row)| self.whole.contains(number) && row.data.is_wildcard())
-            .map(|(_, row)| row.hostname.clone())
     }
 
     fn once(
@@ -110,18 +87,15 @@ impl Reading {
         } else {
             reading.read_dnsmasq(items, &excluded)
         };
-        let existing = Existing {
-            hosts: cluster.rows,
-            mode: ConflictMode::Skip,
-        };
-        let mut migrated = records.finish(existing, Take::All).map_err(unreadable)?;
+        let mut migrated = records
+            .finish(Existing::default(), Take::All)
+            .map_err(unreadable)?;
         if !cluster.keeps_records {
             reading.records = migrated.records_with_lines();
             migrated.take_records().map_err(unreadable)?;
         }
         reading.whole = migrated.fates.lines(Needed::default()).whole;
         reading.hosts = migrated.hosts;
-        reading.hosts.append(&mut migrated.changed);
 
         reading.keep_left_out(items, &migrated.left_out, cluster);
         reading.keep_needed(items, &migrated.fates.reserved, cluster);
@@ -200,8 +174,7 @@ impl Reading {
                 self.withheld.insert(*line);
             }
             match why {
-                WhyLeftOut::ReverseOfHost => {}
-                WhyLeftOut::OtherTarget => self.retargeted.push(*line),
+                WhyLeftOut::ReverseOfHost | WhyLeftOut::OtherTarget => {}
                 WhyLeftOut::Displaced(_) => {
                     self.keep(*line, "dnsmasq prefers a later entry with the same MAC");
                 }
@@ -258,7 +231,7 @@ impl Reading {
                 self.keep(number, OF_NODE);
             }
         }
-        for number in super::device_names::renamed(items, reserved, &self.hosts, cluster.rows) {
+        for number in super::device_names::renamed(items, reserved, &self.hosts) {
             self.keep(
                 number,
                 "without it, DHCP would give its device another name",

@@ -85,10 +85,10 @@ const VIEW: &str = "the names in the files of a view are only for some clients";
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Cluster, own_rows, plan};
+    use super::super::own_rows;
     use super::*;
 
-    /// The lines that the follower reports, which must be those of a migration.
+    /// The lines that the follower reports.
     fn reported(syntax: Syntax, text: &str) -> Vec<u32> {
         let files = [SettingsFile {
             path: "/etc/settings".to_owned(),
@@ -97,7 +97,6 @@ mod tests {
             is_writable: true,
         }];
         let local = own_rows(&files).unwrap().local;
-        assert_eq!(plan(&files, Cluster::default()).unwrap().kept, local);
         local.iter().map(|remark| remark.line).collect()
     }
 

@@ -93,7 +93,7 @@ fn unbound_loses_the_zone_and_the_reverse_record_with_their_data() {
 }
 
 #[test]
-fn an_entry_that_a_migration_would_leave_fixes_its_whole_group() {
+fn an_entry_that_must_stay_fixes_its_whole_group() {
     let options = "dhcp-range=10.0.0.100,10.0.0.200\ndomain=lan\ncname=files.lan,nas.lan\n\
         dhcp-host=00:00:5e:00:53:01,10.0.0.8,tv\ndhcp-host=00:00:5e:00:53:02,set:guest,10.0.0.9,radio\n";
     let files = [

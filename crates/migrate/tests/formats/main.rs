@@ -22,7 +22,6 @@ mod openwrt;
 mod pihole;
 mod recognition;
 mod reservations;
-mod resuming;
 mod samples;
 mod sheets;
 mod unbound;

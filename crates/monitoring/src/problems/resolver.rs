@@ -27,13 +27,6 @@ pub(super) fn findings(node: &NodeStatus) -> impl Iterator<Item = Finding> {
         }
         faults.extend(settings(node, check));
     }
-    if node
-        .services
-        .iter()
-        .any(|services| services.has_unfinished_migration)
-    {
-        faults.push(ResolverFault::MigrationUnfinished(machine(node)));
-    }
     faults
         .into_iter()
         .map(|fault| Subject::node(&node.name).has(fault))
@@ -287,7 +280,7 @@ pub(super) fn unshared(
             let follows = router.report.as_ref().and_then(|report| report.follows);
             let follower = machines
                 .iter()
-                .find(|machine| machine.node.id == router.node_id && follows == Some(false))
+                .find(|machine| machine.node.id == router.node_id && follows != Some(true))
                 .map(|machine| machine.name().to_owned());
             all.push(subject.has(RouterFault::NamesUnshared { names, follower }));
         }

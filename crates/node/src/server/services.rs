@@ -1,11 +1,11 @@
 //! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
-//! The same report says whether the machine has kept its address, needs DHCP for it, has no resolver, or has an unfinished migration.
+//! The same report says whether the machine has kept its address, needs DHCP for it, or has no resolver.
 
 use super::own_address::OwnAddress;
 use cluster::tasks::Tasks;
 use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
-use node_config::image::{UNFINISHED_MIGRATION, is_image, system_directory};
+use node_config::image::is_image;
 use proto::cluster::Services;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
@@ -97,15 +97,9 @@ fn look(has_procd: bool, has_resolver: bool, backups: Option<String>) -> (Servic
             .filter(|it| is_missing(Path::new(it)))
             .unwrap_or_default(),
         lacks_resolver: !has_resolver && is_dns_port_unused(),
-        has_unfinished_migration: is_abandoned(&system_directory().join(UNFINISHED_MIGRATION)),
         ..Services::default()
     };
     (services, has_enabled_timer)
-}
-
-/// Whether the file exists, and no process has its lock.
-fn is_abandoned(marker: &Path) -> bool {
-    fs::File::open(marker).is_ok_and(|file| file.try_lock_shared().is_ok())
 }
 
 /// Whether the machine is known to have no resolver at port 53. A container may not see the sockets of its machine.
@@ -221,15 +215,6 @@ const UNITS: [&str; 3] = [
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_migration_is_abandoned_only_without_the_lock_of_its_command() {
-        let marker = tempfile::NamedTempFile::new().unwrap();
-        marker.as_file().lock().unwrap();
-        assert!(!is_abandoned(marker.path()));
-        marker.as_file().unlock().unwrap();
-        assert!(is_abandoned(marker.path()));
-    }
 
     #[test]
     fn a_line_that_is_cut_anywhere_counts_only_with_its_whole_local_port() {

@@ -346,13 +346,8 @@ reasons! {
     NO_RESOLVER: NotFound, "install dnsmasq, or start the resolver, then run the command again";
     /// `dns connect` cannot connect this resolver. The message names the next step.
     RESOLVER_MANUAL: Failed, "";
-    /// The resolver has answered differently after a migration.
-    ANSWERS_DIFFER: Conflict,
-        "correct those entries and run the command again, or keep the new answers with --accept-differences";
-    /// Entries contradict the cluster, or later changes prevent the undo of a migration.
-    MIGRATION_CONFLICT: Conflict, "";
-    /// The journal of a migration cannot be read or written.
-    MIGRATION_JOURNAL: Failed, "correct that, then run the command again";
+    /// Another node, command or user changes the same resolver or list.
+    RESOLVER_CONFLICT: Conflict, "";
     /// A step of `dns connect` failed.
     RESOLVER_SETUP: Failed,
         "correct that, then run the command again; the log of the resolver may say more";

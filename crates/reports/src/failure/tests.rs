@@ -294,9 +294,7 @@ const JOINING: &[(FailureReason, &str, u8, &str)] = &[
     (r::ROUTER_UNSUITABLE, "ROUTER_UNSUITABLE", 1, ""),
     (r::NO_RESOLVER, "NO_RESOLVER", 4, "install dnsmasq"),
     (r::RESOLVER_MANUAL, "RESOLVER_MANUAL", 1, ""),
-    (r::ANSWERS_DIFFER, "ANSWERS_DIFFER", 3, "--accept"),
-    (r::MIGRATION_CONFLICT, "MIGRATION_CONFLICT", 3, ""),
-    (r::MIGRATION_JOURNAL, "MIGRATION_JOURNAL", 1, "again"),
+    (r::RESOLVER_CONFLICT, "RESOLVER_CONFLICT", 3, ""),
     (
         r::RESOLVER_SETUP,
         "RESOLVER_SETUP",

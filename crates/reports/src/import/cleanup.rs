@@ -23,15 +23,15 @@ const CHECK_FIRST: &str = "The old entries would hide later changes from devices
     status`\nlists their resolver or router; if not, run `router-hosts dns connect --apply` or `router-hosts router add`.";
 
 const REPLACE_FALLBACKS: &str = "Do not delete `address=/DOMAIN/IP` yourself: it answers while router-hosts is stopped. But it would also answer\n\
-    a name that you rename or delete. To replace it, run `router-hosts migrate` on its machine, or with `--router NAME`.";
+    a name that you rename or delete. To keep it up to date, run `router-hosts dns follow` on its machine, or with `--router NAME`.";
 
 const ADD_FALLBACKS: &str = "If the resolver is that of a node, run `router-hosts dns connect --apply` there after the deletion below.\n\
     Until then, the deleted wildcards resolve only while router-hosts runs.";
 
 const NOT_COMPARED: &str = "The resolver's earlier answers are not compared. For a node's resolver or a router with a copy,\n\
-    `router-hosts migrate` compares the answers, and does the following steps for you.";
+    `router-hosts dns follow` takes the entries where they are, and needs none of the following steps.";
 
-const SHARE_REWRITES: &str = "To keep its DNS rewrites equal to the names of the cluster, run `router-hosts migrate` on its machine.\n\
+const SHARE_REWRITES: &str = "To keep its DNS rewrites equal to the names of the cluster, run `router-hosts dns follow` on its machine.\n\
     If that machine has no node, add `--url` with the address of its web UI, and run the command on a node.";
 
 impl Imported {

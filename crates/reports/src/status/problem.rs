@@ -234,7 +234,7 @@ mod tests {
 
     #[test]
     fn consequences_are_counted_and_a_long_remedy_has_a_line_for_each_clause() {
-        let remedy = "if the entry is right, run `router-hosts migrate` there; otherwise delete that line, and \
+        let remedy = "if the entry is right, run `router-hosts dns follow` there; otherwise delete that line, and \
                       restart the resolver";
         let problem = |fact: &str, follows| pb::ListedProblem {
             fact: fact.into(),
@@ -265,7 +265,7 @@ mod tests {
         let expected = "
 degraded: a line
   as a result: 2 more problems (-v lists them)
-  remedy: if the entry is right, run `sudo router-hosts migrate` there;
+  remedy: if the entry is right, run `sudo router-hosts dns follow` there;
     otherwise delete that line, and restart the resolver
 ";
         assert!(table.contains(expected), "{table}");

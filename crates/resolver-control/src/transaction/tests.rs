@@ -167,7 +167,7 @@ async fn a_file_that_has_changed_since_the_plan_stops_all_edits() {
     target.files.replace(found.clone());
 
     let failure = change_to(&after()).apply(&target).await.unwrap_err();
-    assert_eq!(failure.reason, reasons::MIGRATION_CONFLICT.reason());
+    assert_eq!(failure.reason, reasons::RESOLVER_CONFLICT.reason());
     assert_eq!(target.restarts.get(), 0);
     assert_eq!(target.files.take(), found);
 }

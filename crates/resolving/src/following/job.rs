@@ -1,6 +1,6 @@
 //! The node's side of the job that disables outdated entries and renews derived lines (ADR 90).
 //!
-//! The node only asks for a run, and reads the report. `machine::migration::job` does the work as root.
+//! The node only asks for a run, and reads the report. `machine::job` does the work as root.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -401,5 +401,5 @@ const WORK_PAUSE: Duration = Duration::from_secs(5);
 const ERROR_PAUSE_MIN: Duration = Duration::from_secs(1);
 const OBSTACLE_PAUSE: Duration = Duration::from_secs(60);
 
-/// An obstacle for each name of 1,000 rows fits.
-const REPORT_BYTES_MAX: u64 = 4 << 20;
+/// An obstacle for each name of 10,000 rows fits.
+const REPORT_BYTES_MAX: u64 = 32 << 20;

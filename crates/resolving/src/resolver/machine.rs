@@ -63,7 +63,7 @@ impl ResolverCheck {
             self.watch_files(machine, &files_read),
             self.watch_lan(machine),
             self.watch_steps(machine),
-            self.watch_unmigrated(machine, &files_read),
+            self.watch_unshared(machine, &files_read),
         )
         .await
         .map(drop)

@@ -117,7 +117,7 @@ impl Comparer {
             {
                 Some(Difference::by_hand(
                     usual_fact(),
-                    "run `router-hosts migrate` there, which shares the DNS rewrites of AdGuard Home",
+                    "run `router-hosts dns follow` there, which shares the DNS rewrites of AdGuard Home",
                 ))
             }
             Cause::NoZone if self.router.is_none() && !needs_zone(compared) => Some(

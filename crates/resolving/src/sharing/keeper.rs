@@ -232,7 +232,7 @@ impl<L: ListAdapter> Keeper<L> {
             });
         }
         if L::IS_COMPLETE {
-            // Rows from before the sharing keep working locally, and `migrate` has named them.
+            // Rows from before the sharing keep working locally, and `dns follow` has named them.
             plan.refusals
                 .retain(|refusal| refusal.edits.iter().any(|edit| edit.verb != Verb::Offer));
         }

@@ -1,10 +1,9 @@
-//! The whole settings of a resolver: the planned rows can be imported, and an edit can be taken back.
+//! The whole settings of a resolver: their entries can be disabled, and that edit can be taken back.
 
-use migrate::entries::{
-    Cluster, NewerEntries, Returned, SettingsFile, Syntax, own_rows, plan, restored,
-};
+use hosts::HostFields;
+use migrate::entries::{Cluster, EntryGroups, SettingsFile, Syntax, own_rows, restored};
 
-/// Reads a text in each syntax as a follower does, and plans its migration.
+/// Reads a text in each syntax as a follower does, and disables its entries as the job does.
 pub(crate) fn run(bytes: &[u8]) {
     for syntax in [
         Syntax::Dnsmasq,
@@ -24,24 +23,16 @@ pub(crate) fn run(bytes: &[u8]) {
         if let Ok(own) = own_rows(std::slice::from_ref(&file)) {
             assert!(own.rows.iter().all(|row| row.path == file.path));
         }
-        let Ok(plan) = plan(&[file], Cluster::default()) else {
+        let files = [file];
+        let keys = |row: &HostFields| [row.name().to_string()];
+        let Ok(groups) = EntryGroups::of(&files, Cluster::default(), keys, |_| String::new())
+        else {
             continue;
         };
-        assert_eq!(plan.content().err(), None);
-        for edit in &plan.edits {
-            // A copy in another file supersedes the entries.
-            let copy = SettingsFile {
-                path: "/etc/copy".to_owned(),
-                ..edit.file_with(&edit.before)
-            };
-            if let Ok(newer) = NewerEntries::find(&[copy], &plan.edits, &[])
-                && let Ok(Returned {
-                    text, superseded, ..
-                }) = newer.restored(edit, &edit.after)
-            {
-                assert!(text == edit.before || !superseded.is_empty(), "{text}");
-            }
-
+        let Ok(disabling) = groups.disable(&groups.keys().cloned().collect()) else {
+            continue;
+        };
+        for edit in &disabling.edits {
             let later = format!("{}\n# later\n", edit.after);
             if let Ok(text) = restored(syntax, edit, &later) {
                 assert!(text.contains("# later"), "{text}");

@@ -69,7 +69,7 @@ fn fresh_resolvers_answer_like_the_first() {
 }
 
 #[test]
-fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one() {
+fn a_named_server_replaces_the_provisional_one() {
     let lan = Lan::of(&[
         "server=/home/192.168.1.99",
         "host-record=tv.lan,10.0.0.1",
@@ -84,9 +84,6 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
     lan.run(B, "ip route replace default via 192.168.1.13");
     let token = lan.machines[A].json("router-hosts invite")["token"].take();
     lan.run(B, &format!("router-hosts join {token} --no-connect"));
-    let printed = lan.run(B, "router-hosts migrate --yes -f table");
-    assert!(printed.contains("domain rules of its site"), "{printed}");
-
     let printed = lan.run(
         B,
         "router-hosts dns connect --apply --upstream 192.168.1.99 -f table",

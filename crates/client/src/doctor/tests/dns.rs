@@ -337,11 +337,11 @@ fn dns_is_not_said_to_stay_without_the_only_resolver_that_has_a_name() {
     let second = node("b", "", Some(State::Standby));
 
     let unequal = doctor(&status(1, vec![first.clone(), second.clone()], None));
-    assert!(commands(&unequal).contains(&"migrate [a]".to_owned()));
+    assert!(commands(&unequal).contains(&"dns follow [a]".to_owned()));
     assert_eq!(unequal.failures[0].dns[0].outcome, Outcome::Unknown);
 
     let equal = doctor(&status(1, vec![first, with_entry(second)], None));
-    assert!(!commands(&equal).concat().contains("migrate"));
+    assert!(!commands(&equal).concat().contains("dns follow"));
     assert_eq!(equal.failures[0].dns[0].outcome, Outcome::Continues);
 }
 

@@ -58,7 +58,7 @@ fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
 }
 
 #[test]
-fn a_migration_ends_all_advice_about_adguard_home() {
+fn sharing_ends_all_advice_about_adguard_home() {
     let mut first = plain("a");
     settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
     settings(&mut first).completed_names = vec!["tv.lan".into()];
@@ -74,7 +74,7 @@ fn a_migration_ends_all_advice_about_adguard_home() {
     let found = dangers([&first, &second]);
     assert_eq!(
         found[0].command.as_deref(),
-        Some("sudo router-hosts migrate")
+        Some("sudo router-hosts dns follow")
     );
     settings(&mut second).domain_rules = settings(&mut first).domain_rules.clone();
     assert!(dangers([&first, &second]).is_empty());

@@ -81,7 +81,7 @@ _ => {}
             return;
         }
         let facts = self.facts;
-        // After a migration, the settings also have the rules that lead to the node.
+        // After a connection, the settings also have the rules that lead to the node.
         let servers_file = facts.planned_files().servers;
         let of_user = self.settings.only(|option| {
             !facts.additions.has_line(&option.to_string())

@@ -334,7 +334,7 @@ fn a_line_that_a_sync_tool_has_brought_is_recorded_and_gets_its_file() {
 }
 
 #[test]
-fn a_conversion_keeps_typed_domains_and_no_migration_needs_it() {
+fn a_conversion_keeps_typed_domains_and_no_connection_needs_it() {
     let home = Home::new();
     let [_, contained] = home.piholes(&[]);
     let mut earlier = plan(&contained);

@@ -87,9 +87,9 @@ fn likely_domain<'a>(names: &BTreeSet<&'a str>) -> &'a str {
         .map_or("lan", |(domain, _)| domain)
 }
 
-const NO_BLOCKING: &str = "a backup lacks ad blocking, encryption and unmigrated entries: if the old resolvers had any, set them again";
+const NO_BLOCKING: &str = "a backup lacks ad blocking, encryption and entries that are not followed: if the old resolvers had any, set them again";
 
-const NO_SETTINGS: &str = "this backup lacks the resolvers' domain rules, ad blocking, encryption and unmigrated entries: \
+const NO_SETTINGS: &str = "this backup lacks the resolvers' domain rules, ad blocking, encryption and entries that are not followed: \
     if the old resolvers had any that this one lacks, set them again";
 
 #[cfg(test)]

@@ -184,7 +184,7 @@ impl Instance {
                     "a node already shares the DNS rewrites at {}",
                     self.table.url
                 );
-                return Err(Failure::of(reasons::MIGRATION_CONFLICT, message)
+                return Err(Failure::of(reasons::RESOLVER_CONFLICT, message)
                     .hint("one node is enough; to change it, first run `router-hosts dns follow --off --url URL` on that node"));
             }
         }

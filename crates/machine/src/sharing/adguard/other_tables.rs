@@ -18,7 +18,7 @@ pub(crate) fn refuse_same_id(new: &SharedRewrites, config: &Config) -> Result<()
         return Ok(());
     };
     let message = format!("this node already shares the DNS rewrites at {}", old.url);
-    Err(Failure::of(reasons::MIGRATION_CONFLICT, message).hint(change_of_url(&old.url, &new.url)))
+    Err(Failure::of(reasons::RESOLVER_CONFLICT, message).hint(change_of_url(&old.url, &new.url)))
 }
 
 /// Fails if the list has a marker while a shared URL is dead: its web interface has probably moved.
@@ -35,7 +35,7 @@ pub(crate) async fn refuse_moved(new: &Instance, config: &Config) -> Result<(), 
                 old.url
             );
             let change = change_of_url(&old.url, &new.table.url);
-            return Err(Failure::of(reasons::MIGRATION_CONFLICT, message)
+            return Err(Failure::of(reasons::RESOLVER_CONFLICT, message)
                 .hint(format!("if that is another instance, start it; {change}")));
         }
     }
@@ -56,7 +56,7 @@ pub(crate) async fn refuse_listed(
         let mut lists = node.shared_rewrites.iter();
         if let Some(list) = lists.find(|list| location(&list.url, &node.address) == wanted) {
             let message = format!("{name} already shares the DNS rewrites at {url}");
-            return Err(Failure::of(reasons::MIGRATION_CONFLICT, message).hint(format!(
+            return Err(Failure::of(reasons::RESOLVER_CONFLICT, message).hint(format!(
                 "one node is enough; to change it, first run `router-hosts dns follow --off --url {}` on {name}",
                 hosts::shell::word(&list.url)
             )));

@@ -64,22 +64,19 @@ fn an_own_entry_is_no_problem_unless_another_resolver_of_its_devices_is_known_to
 }
 
 #[test]
-fn unshared_names_are_offered_following_by_a_node_that_has_it() {
-    for (version, command) in [
-        ("0.8.0", "migrate"),
-        ("0.9.0", "dns follow"),
-        ("1.0.0", "dns follow"),
-    ] {
-        let survey = survey(|survey| {
-            unshared_entry(survey);
-            for id in 1..=3 {
-                node(survey, id).version = version.into();
-            }
-        });
-        let (_, text) = status(&survey);
-        let remedy = format!("run `router-hosts {command}` on n1");
-        assert!(text.contains(&remedy), "{text}");
-    }
+fn unshared_names_are_offered_following_only_until_it_has_begun() {
+    let (_, text) = status(&survey(unshared_entry));
+    assert!(
+        text.contains("run `router-hosts dns follow` on n1"),
+        "{text}"
+    );
+
+    let followed = survey(|survey| {
+        unshared_entry(survey);
+        node(survey, 1).following.push(Default::default());
+    });
+    let (_, text) = status(&followed);
+    assert!(text.contains("`router-hosts host add`"), "{text}");
 }
 
 /// The codes of all problems if the resolver of n1 reports this fault of its entries, and after the `change`.
@@ -346,7 +343,7 @@ pub(super) const ROWS: &[Row] = &[
         },
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 still has a deleted name in its own settings \
-                      (/etc/dnsmasq.conf:6: address=/apps.lan/10.0.0.9): run `router-hosts migrate` on n1",
+                      (/etc/dnsmasq.conf:6: address=/apps.lan/10.0.0.9): delete that entry, and restart the resolver",
         alarms: &[],
     },
     Row {
@@ -371,7 +368,7 @@ pub(super) const ROWS: &[Row] = &[
         cause: unshared_entry,
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 has names that the cluster lacks (tv.lan), so devices can lose them \
-                      while another machine holds 10.0.0.53: run `router-hosts migrate` on n1",
+                      while another machine holds 10.0.0.53: run `router-hosts dns follow` on n1",
         alarms: &[],
     },
     Row {
@@ -382,20 +379,7 @@ pub(super) const ROWS: &[Row] = &[
         },
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 has names that the cluster lacks (tv.lan), so devices can lose them \
-                      when they ask another machine: run `router-hosts migrate` on n1",
-        alarms: &[],
-    },
-    Row {
-        code: Code::MigrationUnfinished,
-        cause: |s| {
-            node(s, 1)
-                .services
-                .get_or_insert_default()
-                .has_unfinished_migration = true
-        },
-        verdict: "healthy",
-        explanation: "all 3 nodes answer; a migration on n1 is unfinished, so its resolver may give changed answers: run \
-                      `router-hosts migrate` on n1",
+                      when they ask another machine: run `router-hosts dns follow` on n1",
         alarms: &[],
     },
     Row {

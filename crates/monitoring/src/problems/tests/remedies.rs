@@ -82,16 +82,14 @@ fn each_command_is_spelled_for_its_machine() {
     let expected = "\
 AddressLost n2: sudo router-hosts config set address 10.0.0.200
 BackupMissing n3: sudo router-hosts backup schedule '/mnt/nas/dns backups'
-DeletedNameAnswered n1: sudo router-hosts migrate
 DestinationFails : router-hosts alarm test phone
 FollowRepeated n2: sudo router-hosts dns follow
 HostsSaved n2: sudo router-hosts import /data/saved-hosts-41.json --base /data/saved-base-41.json
 MachineNameUnshared n1: sudo router-hosts vip add 10.0.0.53 --prefer
-MigrationUnfinished n1: sudo router-hosts migrate
 NameMoved : router-hosts failover return db.lan
 NamesDiffer n1: sudo router-hosts dns connect --apply
 NamesDiffer n2: sudo router-hosts dns connect --apply
-NamesUnshared n1: sudo router-hosts migrate
+NamesUnshared n1: sudo router-hosts dns follow
 NoMajority : router-hosts cluster continue
 NoUpstream n2: sudo router-hosts dns connect --apply --pin-upstream
 ReservationsUnread n2: sudo router-hosts dns connect --apply

@@ -11,7 +11,7 @@ async fn adguard_home_gets_a_short_host_by_sharing_its_rewrites() {
     let adguard = |comparer: &mut Comparer| comparer.connection.kind = Some(ResolverKind::AdGuard);
     Lab::run_with(adguard, async |lab| {
         for (name, kind, expected) in [
-            ("cellar", "A", "`router-hosts migrate`"),
+            ("cellar", "A", "`router-hosts dns follow`"),
             ("cellar", "TXT", "use a name in a domain"),
             ("cloud.example.com", "A", "--zone cloud.example.com`"),
         ] {

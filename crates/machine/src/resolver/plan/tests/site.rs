@@ -63,7 +63,7 @@ fn unbound_takes_the_rules_once_and_completes_short_names() {
 }
 
 #[test]
-fn the_connection_of_a_migration_leaves_the_rules_to_the_next_one() {
+fn a_deferred_connection_leaves_the_rules_to_the_next_one() {
     for kind in [Kind::Dnsmasq, Kind::Unbound] {
         let new = Home::new();
         let mut home = new.after(&plan(&new.native(kind, "")));

@@ -1,4 +1,4 @@
-//! `migrate` on a node that runs on OpenWrt.
+//! The entries of an OpenWrt that runs a node.
 
 use super::{INIT, OPENWRT, has};
 use crate::support::namespaces::Machine;
@@ -21,18 +21,16 @@ chmod +x /etc/init.d/dnsmasq
 /etc/init.d/dnsmasq restart"#;
 
 #[test]
-fn openwrt_forgets_its_entries_and_keeps_the_leases_that_it_cannot_get_from_the_node() {
+fn openwrt_forgets_a_deleted_entry_and_keeps_the_leases_that_it_cannot_get_from_the_node() {
     let machine = Machine::boot();
     machine.run(OPENWRT);
-    machine.run(&format!("{ENTRIES}\n{INIT} --no-connect"));
-    let printed = machine.run("router-hosts migrate --yes -f table");
-    has(&printed, &["no difference"]);
-    machine.run("grep ^dhcp-host= /etc/dnsmasq.conf");
+    machine.run(&format!("{ENTRIES}\n{INIT} --connect"));
+    let answers = "dig @127.0.0.1 +short nas.lan tv.lan | xargs";
+    assert_eq!(machine.run(answers), "192.168.1.8 192.168.1.7\n");
 
-    let answers = "dig @127.0.0.1 +short nas.lan tv.lan";
-    assert_eq!(machine.run(answers), "192.168.1.8\n192.168.1.7\n");
-    machine.run("router-hosts host delete nas.lan; router-hosts host delete tv.lan");
-    machine.until(&format!("{answers} >/run/answer; test ! -s /run/answer"));
+    machine.until("router-hosts host delete nas.lan --move");
+    machine.until(&format!("{answers} | grep -x 192.168.1.7"));
+    machine.run("grep ^dhcp-host= /etc/dnsmasq.conf");
 }
 
 const SECTIONS: &str = r"
@@ -51,7 +49,8 @@ fn hosts_follow_static_leases_but_not_a_deletion_that_may_be_a_reset() {
         r"{SECTIONS}
         printf '%s\n' 'config host' 'option name cam' 'option mac 00:00:5e:00:53:02' 'option ip 192.168.1.9' >>/etc/config/dhcp
         echo dhcp-host=00:00:5e:00:53:03,192.168.1.10,moved >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart
-        {INIT} --no-connect; router-hosts migrate --yes"
+        {INIT} --connect --entries read-only; router-hosts dns follow --off
+        sed -i /^dhcp-host=/d /etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
     ));
     let edit = |script: &str| {
         machine.run(&format!(
@@ -75,7 +74,6 @@ fn hosts_follow_static_leases_but_not_a_deletion_that_may_be_a_reset() {
 
     edit("/^config host/,$d");
     until_answers("192.168.1.9 192.168.1.10");
-    machine.run("router-hosts migrate --undo --yes; grep ^dhcp-host= /etc/dnsmasq.conf");
 }
 
 #[test]
@@ -163,7 +161,8 @@ fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
         .replace("/lib/upgrade", "/run");
     machine.run(&format!(
         "cat >/run/hook <<'END'\n{hook}END\n{SECTIONS}
-        {INIT} --no-connect; router-hosts migrate --yes; uci commit dhcp
+        {INIT} --connect --entries read-only; router-hosts dns follow --off
+        sed -i '/^list address/d; /^config domain/,/nas.lan/d' /etc/config/dhcp; /etc/init.d/dnsmasq restart
         router-hosts record add note.lan TXT kept
         router-hosts host add radio.lan 192.168.1.9 --mac 00:00:5e:00:53:02 --wait"
     ));

@@ -25,7 +25,7 @@ struct Inputs {
 
 impl ResolverCheck {
     /// Never returns, unless a thread panics.
-    pub(super) async fn watch_unmigrated(
+    pub(super) async fn watch_unshared(
         &self,
         machine: &Machine,
         files_read: &Notify,
@@ -65,7 +65,7 @@ impl ResolverCheck {
     async fn note_own_entries(&self, machine: &Machine, inputs: Inputs) -> Result<(), JoinError> {
         let comparer = &self.comparer;
         let has_unread_names = inputs.entries.is_none() || inputs.of_adguard.is_none();
-        // No command could follow or migrate a resolver with unknown settings.
+        // No command could follow a resolver with unknown settings.
         let is_known = machine.unbound.is_some() || comparer.settings.borrow().is_some();
         let (applied, view) = comparer.cluster_view().await?;
         let host_name = comparer.machine.clone();

@@ -1,4 +1,4 @@
-//! The answers of dnsmasq with migrated hosts.
+//! The answers of dnsmasq with imported hosts.
 //!
 //! Each file in `samples` has a table of names and addresses in `samples/answers`. For dnsmasq and OpenWrt, the answers
 //! are also compared with those of the original configuration.
@@ -25,7 +25,7 @@ const LOCAL_SETTINGS: [&str; 10] = [
 ];
 
 #[test]
-fn migrated_hosts_have_the_expected_answers() {
+fn imported_hosts_have_the_expected_answers() {
     needs::programs(&["dnsmasq"]);
     let mut failed = Vec::new();
     for sample in files(&samples()) {
@@ -33,7 +33,7 @@ fn migrated_hosts_have_the_expected_answers() {
         let table =
             fs::read_to_string(&table).unwrap_or_else(|_| panic!("{sample} has no answers"));
         let rows: Vec<_> = table.lines().map(Row::parse).collect();
-        let (hosts, names) = migrated(&sample);
+        let (hosts, names) = imported(&sample);
         let listed: BTreeSet<_> = rows.iter().map(|row| row.question).collect();
         for name in names.iter().filter(|name| !listed.contains(name.as_str())) {
             failed.push(format!("{sample}: {name} is not in the table"));
@@ -52,7 +52,7 @@ fn migrated_hosts_have_the_expected_answers() {
 }
 
 #[test]
-fn migrated_hosts_have_the_answers_of_the_original_configuration() {
+fn imported_hosts_have_the_answers_of_the_original_configuration() {
     needs::programs(&["dnsmasq"]);
     for (sample, configuration, hosts) in [
         ("dnsmasq.conf", "dnsmasq.conf", "original/dnsmasq.hosts"),
@@ -68,7 +68,7 @@ fn migrated_hosts_have_the_answers_of_the_original_configuration() {
         let settings: Vec<_> = configuration.lines().filter(is_local).collect();
         let original_hosts = read(hosts);
 
-        let (hosts, mut questions) = migrated(sample);
+        let (hosts, mut questions) = imported(sample);
         questions.extend(
             hosts
                 .lines()
@@ -105,7 +105,7 @@ impl<'a> Row<'a> {
 }
 
 /// The hosts of a sample as a hosts file, and all their names.
-fn migrated(sample: &str) -> (String, Vec<String>) {
+fn imported(sample: &str) -> (String, Vec<String>) {
     let file = fs::read(samples().join(sample)).unwrap();
     let program = migrate::detect(&file).expect(sample);
     let hosts = migrate::read(program, &file).unwrap().hosts;

@@ -1,9 +1,9 @@
-//! `migrate` with a Pi-hole in a container.
+//! The lists of a Pi-hole in a container.
 
 use super::host::Host;
 use super::{IN_IMAGE, NODE_COMPOSE, OWN_LINE, answers, lan, with_pihole};
 
-const MIGRATE: &str = "router-hosts migrate --yes -f table";
+const CONNECT: &str = "router-hosts dns connect --apply -f table";
 const VARIABLE: &str = "FTLCONF_misc_dnsmasq_lines";
 
 #[test]
@@ -31,33 +31,8 @@ fn the_printed_values_of_a_variable_keep_all_names() {
     let connecting = only_printed_line(&host);
     assert_eq!(only_printed_line(&host), connecting);
     recreate(&connecting);
-
-    let removing = only_printed_line(&host);
-    assert!(
-        removing.contains(OWN_LINE) && !removing.contains("tv.lan"),
-        "{removing}"
-    );
-    recreate(&removing);
-    let printed = host.run(MIGRATE);
-    assert!(printed.contains("no difference"), "{printed}");
-}
-
-#[test]
-fn a_migration_waits_for_the_container_that_it_has_restarted() {
-    let switch = lan();
-    let host = Host::boot(&switch, 11, "attic");
-    host.write(
-        "etc-pihole/pihole.toml",
-        &without_hosts("\"conf-file=/etc/pihole/own.conf\""),
-    );
-    host.write("etc-pihole/own.conf", "host-record=old.lan,192.168.1.5");
-    host.up(&compose(""));
-    answers(&switch, &host.address, "old.lan", "192.168.1.5");
-    host.in_project("router-hosts cluster init --no-connect; touch etc-pihole/slow-start");
-
-    let printed = host.run(MIGRATE);
-    assert!(printed.contains("no difference"), "{printed}");
-    answers(&switch, &host.address, "old.lan", "192.168.1.5");
+    host.run(CONNECT);
+    answers(&switch, &host.address, "tv.lan", "192.168.1.7");
 }
 
 #[test]
@@ -69,7 +44,7 @@ fn the_image_shares_the_list_and_leaves_each_name_once() {
         r#"(cd router-hosts; docker compose up -d)
         {IN_IMAGE} cluster init --connect --entries leave
         {IN_IMAGE} host add tv.lan 192.168.1.7 --alias set.lan --wait=answering
-        {IN_IMAGE} migrate --share --yes
+        {IN_IMAGE} dns follow
         sed -i 's/ hosts = \[/&"192.168.1.6 xbox.lan",/' etc-pihole/pihole.toml"#
     ));
     host.until(&format!("{IN_IMAGE} host list | grep xbox.lan"));
@@ -101,10 +76,10 @@ fn compose(line: &str) -> String {
     )
 }
 
-/// Runs `migrate`, which must print one line for such a list.
+/// Runs `dns connect`, which must print one line for such a list.
 #[track_caller]
 fn only_printed_line(host: &Host) -> String {
-    let printed = host.run(&format!("{MIGRATE} 2>&1 || true"));
+    let printed = host.run(&format!("{CONNECT} 2>&1 || true"));
     let parts = printed.split(['\n', '`']).map(str::trim);
     let lines = Vec::from_iter(parts.filter(|part| part.starts_with(&format!("- '{VARIABLE}="))));
     assert_eq!(lines.len(), 1, "{printed}");
