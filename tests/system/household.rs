@@ -95,13 +95,13 @@ fn live(dir: &Path, default_list: &str) {
     if drawn > 0 {
         let first = released.as_ref().unwrap_or(&program);
         setup.is_following &= follows_with(first, "--off");
-        if !follows_with(first, "--allow-edits") {
+        if !can_disable_entries(first) {
             setup.consent = Consent::None;
         }
     }
     let mut house = House::new(setup, dir, &program, released.as_deref());
     house.model.following.is_possible = follows_with(&program, "--off");
-    house.model.following.knows_consent = follows_with(&program, "--allow-edits");
+    house.model.following.knows_consent = can_disable_entries(&program);
     let mut taken = Vec::<Step>::new();
 
     eprintln!("{setup}");
@@ -164,6 +164,10 @@ fn setup_of(seed: u64) -> Setup {
         is_following,
         consent,
     }
+}
+
+fn can_disable_entries(program: &Path) -> bool {
+    follows_with(program, "--entries") || follows_with(program, "--allow-edits")
 }
 
 /// Whether a program has `dns follow` with this option.

@@ -104,7 +104,7 @@ fn weight(model: &Model, step: Step) -> usize {
         Step::Recover(_) | Step::Continue(_) => 30,
         Step::On(_, Act::Follow | Act::Allow) if !model.following.has_begun => 1,
         Step::On(_, Act::Restore) => 90,
-        Step::On(_, Act::Unmigrate | Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 25,
+        Step::On(_, Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 25,
         Step::On(_, Act::Redeploy | Act::LoadBackup) => 40,
         // The other resolver may then be down.
         Step::Edit(_) | Step::Withdraw(_) if !model.faults.is_empty() => 20,

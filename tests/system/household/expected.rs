@@ -152,14 +152,18 @@ impl Model {
 
     /// The answers that the resolver at this place may give; `None` if the manual promises none.
     pub(crate) fn promised(&self, place: Place, name: Name) -> Option<&BTreeSet<String>> {
-        let own = &self.boxes[place];
-        let answers = &own.answers[name];
+        let answers = &self.boxes[place].answers[name];
         let is_promised = match WILDCARDS.contains(&name) {
-            true => self.runs(place) && !own.may_lag && !self.has(Settings(place)),
+            true => self.has_records(place) && !self.has(Settings(place)),
             // Without the settings, the resolver forwards unknown names.
             false => !self.has(Settings(place)) || !answers.contains(NO_ADDRESS),
         };
         is_promised.then_some(answers)
+    }
+
+    /// Whether the resolver has the records that its box knows: from the node, or from the entries that a removal has left.
+    pub(crate) fn has_records(&self, place: Place) -> bool {
+        (self.runs(place) || self.has(Uninstalled(place))) && !self.boxes[place].may_lag
     }
 
     /// Whether nothing can notice that the device is shut out: virtual-ip.md, "Limits".

@@ -36,8 +36,6 @@ pub(crate) struct House {
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
     pub(crate) backups: Vec<PathBuf>,
-    /// What a resolver answered before the installation.
-    pub(crate) first_answers: Vec<String>,
     /// For each box, the last time at which it was in a majority with another one.
     pub(crate) last_contacts: Vec<Instant>,
     /// When all boxes have noticed the last change of an upstream server.
@@ -72,7 +70,6 @@ impl House {
             last_step_ended: Instant::now(),
             revision: 0,
             backups: Vec::new(),
-            first_answers: Vec::new(),
             last_contacts: shape.places().map(|_| Instant::now()).collect(),
             upstream_noticed: Instant::now(),
             falls: [(0, Instant::now()); 2],

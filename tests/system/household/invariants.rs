@@ -24,7 +24,7 @@ const DEGRADED: &str = "3, degraded is true";
 const PHONE: &str = "4, the phone agrees";
 pub(crate) const NO_LOSS: &str = "5, nothing is lost";
 const DOCTOR: &str = "6, doctor was right";
-const REMOVAL: &str = "7, a removal leaves nothing";
+const REMOVAL: &str = "7, a removal leaves a working resolver";
 const ALWAYS: &str = "8, the device is served all the time";
 
 /// The longest wait of the manual is 60 s, after which an alarm takes up to 30 s to end. The rest is for a loaded machine.
@@ -70,7 +70,7 @@ pub(crate) fn list(value: &Value) -> &[Value] {
 }
 
 /// The names of the model, and then a public one.
-pub(crate) fn asked_names(shape: Shape, public: &str) -> Vec<&str> {
+fn asked_names(shape: Shape, public: &str) -> Vec<&str> {
     [&Vec::from_iter(shape.names())[..], &[public]].concat()
 }
 
@@ -368,7 +368,7 @@ impl House {
         numbered(DEGRADED, self.has_no_warning(statuses))?;
         numbered(NO_LOSS, self.has_all_changes())?;
         numbered(DOCTOR, self.doctor_was_right_about_changes(before))?;
-        numbered(REMOVAL, self.removal_leaves_nothing())
+        numbered(REMOVAL, self.removal_leaves_a_working_resolver())
     }
 
     fn serves_device(&self, got: &Got) -> Result<(), String> {
@@ -398,8 +398,7 @@ impl House {
     /// Each resolver has the names of its node's last time in the majority.
     fn boxes_answer(&self) -> Result<(), String> {
         let model = &self.model;
-        let is_asked = |&it: &Place| model.replies(it) && !model.has(Uninstalled(it));
-        for place in model.members().filter(is_asked) {
+        for place in model.members().filter(|&place| model.replies(place)) {
             let got = ask(&model.address(place), &Vec::from_iter(model.shape.names()));
             for (name, got) in model.shape.names().zip(got) {
                 let right = model.promised(place, name);
@@ -723,17 +722,16 @@ impl House {
         })
     }
 
-    fn removal_leaves_nothing(&self) -> Result<(), String> {
+    /// [`Self::boxes_answer`] asks such a box for the names, too.
+    fn removal_leaves_a_working_resolver(&self) -> Result<(), String> {
         let model = &self.model;
         let is_asked = |&it: &Place| model.replies(it) && model.has_upstream(it);
         let removed = model.members().filter(|&it| model.has(Uninstalled(it)));
         removed.filter(is_asked).try_for_each(|place| {
-            let (got, first) = (
-                answers(model.shape, &model.address(place)),
-                &self.first_answers,
-            );
-            ensure(got == *first, || {
-                format!("it answers {got:?} instead of {first:?}")
+            let got = answers(model.shape, &model.address(place));
+            let public = got.last().unwrap();
+            ensure(public == PUBLIC_ANSWER, || {
+                format!("a public name is {public}")
             })?;
             ensure(!self.has_address(place), || {
                 "it has a virtual address".to_owned()

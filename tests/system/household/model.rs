@@ -433,7 +433,7 @@ impl Model {
         match step {
             Recover(_) | Restore => (self.undone, self.alone, self.continues) = (None, None, None),
             // These can change the aliases of the CNAME's target.
-            On(_, Act::Migrate | Act::Unmigrate | Act::Follow | Act::Allow) => self.undone = None,
+            On(_, Act::Follow | Act::Allow) => self.undone = None,
             // These are two changes each.
             Delete(name) if FAILOVER.contains(&name) => self.undone = None,
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.shape == Shape::Sites => {

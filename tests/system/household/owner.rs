@@ -9,9 +9,9 @@ use serde_json::Value;
 use super::dhcp::mac;
 use super::following::{Source, is_about_following};
 use super::house::{House, installation};
-use super::invariants::{NO_LOSS, POLL, asked_names, ensure, list, until};
+use super::invariants::{NO_LOSS, POLL, ensure, list, until};
 use super::model::Model;
-use super::network::{INTERNET, PUBLIC_ANSWER, VIRTUAL_ADDRESSES, ask, ask_within};
+use super::network::{INTERNET, PUBLIC_ANSWER, VIRTUAL_ADDRESSES, ask_within};
 use super::steps::Step::{self, *};
 use super::steps::{Alteration, FAILOVER, Fault, HOSTS, Name, Place, Shape, WILDCARDS};
 use super::trouble;
@@ -24,10 +24,6 @@ impl House {
     /// With `upgrades`, outdated boxes get the new program before the last backup.
     pub(crate) fn move_in(&mut self, upgrades: bool) -> Result<(), String> {
         self.wire()?;
-        self.first_answers = ask(
-            &self.model.address(0),
-            &asked_names(self.model.shape, "first.example.com"),
-        );
         if self.model.following.has_begun {
             self.write_file(Source::Node(0))?;
         }
@@ -135,10 +131,7 @@ impl House {
     }
 
     fn connect(&self, place: Place) -> String {
-        format!(
-            "--connect {}",
-            self.model.follow_option(Source::Node(place))
-        )
+        format!("--connect {}", self.entries_option(Source::Node(place)))
     }
 
     fn vote(&self) -> &'static str {
@@ -188,7 +181,7 @@ impl House {
             Reset => self.reset_router()?,
             Repair(Fault::Power(it) | Fault::Removed(it)) if !before.boxes[it].is_member => {
                 self.wire()?;
-                let follow = self.model.follow_option(Source::Node(it));
+                let follow = self.entries_option(Source::Node(it));
                 let options = format!("--yes {follow} {}", self.vote());
                 self.join(desk_without(it), it, "", &options)?;
                 if before.boxes[it].has_lost_changes {

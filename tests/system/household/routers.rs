@@ -120,7 +120,7 @@ impl House {
             });
             let (address, name) = (address(gate), name(gate));
             self.write_file(Source::Router(gate))?;
-            let follow = self.model.follow_option(Source::Router(gate));
+            let follow = self.entries_option(Source::Router(gate));
             let add =
                 format!("router-hosts router add {address} --kind openwrt --name {name} {follow}");
             self.log_in(&add)?;
@@ -184,14 +184,11 @@ impl House {
                 self.write_blank_file(Source::Router(gate))?;
             }
             Mishap::Reset => {
-                let mut command = until(|| self.printed_command(gate))?;
-                // The router has lost the owner's consent, too.
-                if self.model.has_consent(Source::Router(gate))
-                    && !command.contains("--allow-edits")
-                {
-                    command += " --allow-edits";
-                }
-                self.log_in(&command)?;
+                let command = until(|| self.printed_command(gate))?;
+                // The router has lost the owner's choice, too.
+                let entries = self.entries_option(Source::Router(gate));
+                let (command, _) = command.split_once(" --entries").unwrap_or((&command, ""));
+                self.log_in(&format!("{command} {entries}"))?;
                 self.routers[gate].flash.clear();
             }
             Mishap::Link | Mishap::Dnsmasq => {}

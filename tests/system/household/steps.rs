@@ -40,7 +40,7 @@ pub(crate) struct Setup {
     pub(crate) consent: Consent,
 }
 
-/// The resolvers that are followed with `--allow-edits`.
+/// The resolvers that are followed with `--entries follow`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Consent {
     None,

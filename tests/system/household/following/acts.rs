@@ -29,12 +29,9 @@ pub(crate) enum Act {
     LoadBackup,
     /// Deploys the disabled entries once more, and then deletes them.
     Redeploy,
-    Migrate,
-    /// `migrate --undo`.
-    Unmigrate,
-    /// `dns follow`, and the undo of a migration if its output names one.
+    /// `dns follow`.
     Follow,
-    /// The same with `--allow-edits`.
+    /// The same with `--entries follow`.
     Allow,
     /// `dns follow --off`.
     Unfollow,
@@ -50,7 +47,7 @@ pub(super) const NAMES: [Name; 5] = [HOSTS[0], HOSTS[1], WILDCARD, CNAME, LEASE]
 /// All steps with these names.
 pub(crate) fn steps() -> Vec<Step> {
     use Act::*;
-    let mut acts = vec![Revert, Restore, Migrate, Unmigrate, Follow, Unfollow];
+    let mut acts = vec![Revert, Restore, Follow, Unfollow];
     acts.extend([Deploy(None), Redeploy, Allow, LoadBackup]);
     for name in NAMES {
         acts.extend([Type, Change, Delete, Retype].map(|act| act(name)));
@@ -125,8 +122,6 @@ impl fmt::Display for Act {
             Self::Restore => f.write_str("restore"),
             Self::LoadBackup => f.write_str("load-backup"),
             Self::Redeploy => f.write_str("redeploy"),
-            Self::Migrate => f.write_str("migrate"),
-            Self::Unmigrate => f.write_str("unmigrate"),
             Self::Follow => f.write_str("follow"),
             Self::Allow => f.write_str("allow"),
             Self::Unfollow => f.write_str("unfollow"),

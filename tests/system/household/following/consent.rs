@@ -111,9 +111,7 @@ impl Model {
     /// The first half of the step `redeploy`.
     pub(super) fn deploy_returning_entries(&mut self, source: Source) {
         let entries = self.returning_entries(source);
-        let file = self.file_mut(source);
-        file.entries.extend(entries);
-        file.migrated.clear();
+        self.file_mut(source).entries.extend(entries);
     }
 }
 

@@ -12,12 +12,10 @@ impl Model {
     pub(super) fn promised_by(&self, source: Source, name: Name) -> Option<Vec<String>> {
         let is_own = self.file(source).entries.contains_key(name);
         let is_promised = match source {
-            Source::Node(place) if self.has_any(place, &[Fault::Settings, Fault::Uninstalled]) => {
-                false
-            }
+            Source::Node(place) if self.has(Fault::Settings(place)) => false,
             _ if is_own && name != CNAME => true,
             Source::Node(_) if HOSTS.contains(&name) || name == LEASE => true,
-            Source::Node(place) => self.runs(place) && !self.boxes[place].may_lag,
+            Source::Node(place) => self.has_records(place),
             Source::Router(gate) => self.feeds(gate),
         };
         if !is_promised

@@ -18,8 +18,6 @@ pub(crate) struct LastEdits {
     pub(super) ended: BTreeMap<(Name, String), Editor>,
     /// The names that have moved to the cluster. Only these may need a further `dns follow`.
     pub(super) moved: BTreeSet<Name>,
-    /// Those of them that a migration has moved. An equal entry takes none of these, in any resolver.
-    pub(super) migrated: BTreeSet<Name>,
     pub(super) at_snapshot: Entries,
 }
 
@@ -37,7 +35,6 @@ impl LastEdits {
             self.ended.insert((name, old), editor);
         }
         self.homes.remove(name);
-        self.migrated.remove(name);
         let Some(data) = data else {
             self.moved.remove(name);
             return;

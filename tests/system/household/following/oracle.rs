@@ -14,7 +14,7 @@ use crate::household::steps::{self, Consent, Fault, Mishap, Name, Shape, Step};
 pub(crate) struct Following {
     /// False for a program without `dns follow`.
     pub(crate) is_possible: bool,
-    /// False for a program without `--allow-edits`.
+    /// False for a program that cannot disable entries.
     pub(crate) knows_consent: bool,
     pub(crate) has_begun: bool,
     pub(super) files: BTreeMap<Source, File>,
@@ -25,7 +25,7 @@ pub(crate) struct Following {
 #[derive(Clone, Default)]
 pub(super) struct File {
     pub(super) is_followed: bool,
-    /// Whether the owner gives `--allow-edits` to each command that begins to follow it.
+    /// Whether the owner allows edits in each command that begins to follow it.
     pub(super) allows_edits: bool,
     pub(super) entries: Entries,
     /// The names whose last edit here has not reached the cluster.
@@ -34,11 +34,7 @@ pub(super) struct File {
     pub(super) former: Entries,
     pub(super) before_edit: Option<Entries>,
     pub(super) before_loss: Option<Entries>,
-    /// The entries that the last migration has disabled; none once another file has replaced this one.
-    pub(super) migrated: Entries,
-    /// Whether the machine has the journal of a migration.
-    pub(super) has_journal: bool,
-    /// The entries that the machine or a migration has disabled since the last `dns follow`.
+    /// The entries that the machine has disabled since the last `dns follow`.
     pub(super) disabled: Entries,
     /// The entries that the owner has last deleted here while their names lived elsewhere.
     given_up: Entries,
@@ -173,22 +169,8 @@ impl Model {
                 let entries = &mut self.file_mut(source).entries;
                 entries.retain(|name, _| file.entries.contains_key(name));
             }
-            Act::Migrate => {
-                self.release_entries(source);
-                self.data.last_edits.migrated.extend(file.entries.keys());
-                let file = self.file_mut(source);
-                file.migrated = mem::take(&mut file.entries);
-                file.former.extend(file.migrated.clone());
-                file.disabled.extend(file.migrated.clone());
-                file.has_journal = true;
-                return;
-            }
-            Act::Unmigrate => return self.unmigrate(source),
             Act::Follow | Act::Allow => {
                 self.following.has_begun = true;
-                if self.lacks_migrated_entries(source) {
-                    self.unmigrate(source);
-                }
                 let file = self.file_mut(source);
                 file.is_followed = true;
                 file.allows_edits |= act == Act::Allow;
@@ -282,9 +264,7 @@ impl Model {
                     _ => {}
                 }
             }
-            let file = self.file_mut(other);
-            file.migrated.clear();
-            file.before_edit = Some(before);
+            self.file_mut(other).before_edit = Some(before);
         }
         self.following.displaced.clear();
     }
@@ -296,7 +276,6 @@ impl Model {
 
     /// Replaces a file by an older one. Putting back data that an edit elsewhere has ended is no edit.
     fn put_back(&mut self, source: Source, entries: Entries, reading: Reading) {
-        self.file_mut(source).migrated.clear();
         let was_blank = self.file(source).entries.is_empty();
         for name in NAMES {
             let present = self.file(source).entries.get(name);
@@ -324,21 +303,12 @@ impl Model {
         }
     }
 
-    fn unmigrate(&mut self, source: Source) {
-        let file = self.file_mut(source);
-        file.entries.append(&mut file.migrated);
-        file.disabled.clear();
-    }
-
     /// A blank machine deletes nothing.
     fn lose_file(&mut self, source: Source) {
         let file = self.file_mut(source);
-        let mut lost = mem::take(&mut file.entries);
-        lost.append(&mut file.migrated);
+        let lost = mem::take(&mut file.entries);
         file.waiting.clear();
         file.disabled.clear();
-        // The journal of a router is on its node.
-        file.has_journal &= matches!(source, Source::Router(_));
         file.former.extend(lost.clone());
         if !lost.is_empty() {
             file.before_loss = Some(lost);

@@ -51,29 +51,16 @@ impl House {
                 Ok(())
             }
             Act::Redeploy => self.redeploy(source, before),
-            Act::Migrate => {
-                self.run_for(source, &command("migrate", source))?;
-                self.file_agrees(&self.model, source)
-            }
-            Act::Unmigrate => self.unmigrate(source, &command("migrate --undo", source)),
             Act::Follow | Act::Allow => {
                 let mut follow = command("dns follow", source);
-                if self.model.has_consent(source) && !before.has_consent(source) {
-                    follow += " --allow-edits";
+                // Without the option, a resolver that is followed already must keep what it permits.
+                if act == Act::Allow || !before.is_followed(source) {
+                    follow += " ";
+                    follow += self.entries_option(source).trim_start_matches("--follow");
                 }
-                let said = self.run_for(source, &follow)?;
-                if !before.lacks_migrated_entries(source) {
-                    return Ok(());
-                }
-                let is_undo = |words: &&str| words.contains("migrate") && words.contains("--undo");
-                let undo = commands_in(&said).find(is_undo).ok_or_else(|| {
-                    format!("the file of {source} has no entries to edit, and `dns follow` names no way back: {said}")
-                })?;
-                self.unmigrate(source, undo)
+                self.run_for(source, &follow)
             }
-            Act::Unfollow => self
-                .run_for(source, &command("dns follow --off", source))
-                .map(drop),
+            Act::Unfollow => self.run_for(source, &command("dns follow --off", source)),
         }
     }
 
@@ -93,13 +80,25 @@ impl House {
         Ok(())
     }
 
-    fn unmigrate(&self, source: Source, command: &str) -> Result<(), String> {
-        self.run_for(source, command)?;
-        self.file_agrees(&self.model, source)
+    /// The option that tells `init`, `join` or `router add` what to do with the entries of a resolver.
+    pub(crate) fn entries_option(&self, source: Source) -> &'static str {
+        let (option, in_0_10) = if self.model.has_consent(source) {
+            ("--entries follow", "--allow-edits")
+        } else if self.model.is_followed(source) {
+            ("--entries read-only", "--follow")
+        } else {
+            ("--entries leave", "")
+        };
+        let help = self.on(source.place()).output("router-hosts init --help");
+        if help.text.contains("--entries") {
+            option
+        } else {
+            in_0_10
+        }
     }
 
-    /// Runs a command on the node of a resolver, and returns its text. The owner agrees, and knows the password of a router.
-    fn run_for(&self, source: Source, command: &str) -> Result<String, String> {
+    /// Runs a command on the node of a resolver. The owner agrees, and knows the password of a router.
+    fn run_for(&self, source: Source, command: &str) -> Result<(), String> {
         let command = format!("{command} --yes -f table");
         let script = match source {
             Source::Node(_) => command.clone(),
@@ -108,8 +107,7 @@ impl House {
         let printed = self.on(source.place()).output(&script);
         ensure(printed.succeeded, || {
             format!("for {source}, `{command}` fails: {}", printed.text)
-        })?;
-        Ok(printed.text)
+        })
     }
 
     /// Gives a name its last edit by commands, wherever it lives.
@@ -236,9 +234,7 @@ impl House {
         let model = &self.model;
         let file = model.file(source);
         // With consent, any other entry takes its name by itself.
-        let has_returned = file.disabled.contains_key(name)
-            || file.may_be_disabled.contains(name)
-            || model.data.last_edits.migrated.contains(name);
+        let has_returned = file.disabled.contains_key(name) || file.may_be_disabled.contains(name);
         let is_due = model.data.last_edits.moved.contains(name)
             && file.entries.contains_key(name)
             && (has_returned || !model.has_consent(source))
@@ -264,17 +260,6 @@ impl Model {
         match source {
             Source::Node(place) => format!("resolver on {}", self.name(place)),
             Source::Router(_) => format!("router {source}"),
-        }
-    }
-
-    /// The option that lets `init`, `join` or `router add` follow the resolver.
-    pub(crate) fn follow_option(&self, source: Source) -> &'static str {
-        if self.has_consent(source) {
-            "--allow-edits"
-        } else if self.is_followed(source) {
-            "--follow"
-        } else {
-            ""
         }
     }
 }

@@ -53,13 +53,9 @@ impl Model {
                     && self.has_known_result(step)
             }
             // It is open whether the cluster takes a waiting edit of a resolver that has failed since.
-            Step::Begin(Fault::Resolver(place) | Fault::Settings(place)) => {
-                !self.shape.places().contains(&place) || !waits(Source::Node(place))
-            }
-            // The removal of the package undoes a migration.
-            Step::Begin(Fault::Uninstalled(place)) if self.shape.places().contains(&place) => {
-                !waits(Source::Node(place)) && !self.file(Source::Node(place)).has_journal
-            }
+            Step::Begin(
+                Fault::Resolver(place) | Fault::Settings(place) | Fault::Uninstalled(place),
+            ) => !self.shape.places().contains(&place) || !waits(Source::Node(place)),
             Step::Rollback => {
                 last.at_snapshot == last.entries && Source::all(self.shape).all(is_settled)
             }
@@ -115,8 +111,6 @@ impl Model {
                     && deployed.cname_has_target()
                     && names.all(|name| self.can_warn_of(name))
             }
-            Act::Migrate => self.can_run_commands(source) && !file.entries.is_empty(),
-            Act::Unmigrate => self.can_run_commands(source) && self.can_unmigrate(source),
             Act::Follow => self.can_run_commands(source),
             Act::Allow => {
                 self.following.knows_consent && !file.allows_edits && self.can_run_commands(source)
@@ -127,28 +121,13 @@ impl Model {
         }
     }
 
-    /// These commands restart the node, which then needs the folder, and `migrate` compares public answers, too.
+    /// These commands restart the node, which then needs the folder, and `dns follow` compares public answers, too.
     fn can_run_commands(&self, source: Source) -> bool {
         let place = source.place();
         self.is_in_reach(source)
             && self.has_folder(place)
             && self.has_upstream(place)
             && self.faults.iter().all(|fault| fault.place() != Some(place))
-    }
-
-    /// Whether `dns follow` must name the undo: it gives back an entry that no other resolver has.
-    pub(super) fn lacks_migrated_entries(&self, source: Source) -> bool {
-        let mut names = self.file(source).migrated.keys();
-        self.can_unmigrate(source) && names.any(|name| self.others_with(name, source).is_empty())
-    }
-
-    /// Whether the undo of a migration would give back entries, and only current ones.
-    fn can_unmigrate(&self, source: Source) -> bool {
-        let file = self.file(source);
-        let is_typed_again = |name| file.entries.contains_key(name);
-        !file.migrated.is_empty()
-            && self.are_last_edits(file.migrated.iter())
-            && !file.migrated.keys().any(is_typed_again)
     }
 
     fn are_last_edits<'a>(
