@@ -61,9 +61,12 @@ fn a_failing_service_shows_its_last_error_and_takes_no_earlier_name_away() {
     lan.until_answer(&["192.168.1.53"], "example.com", PUBLIC_ADDRESS);
     attic.until("test ! -e /run/router-hosts-vip/last-error");
 
-    let report = attic.json("sudo router-hosts migrate --yes -f json");
-    assert_eq!(report["state"], "migrated", "{report}");
-    assert_eq!(report["need_node"], serde_json::json!([]), "{report}");
+    // The wildcard moves to the cluster, and then depends on its fallback line.
+    attic.run(
+        "sudo router-hosts record update '*.apps.lan' A 192.168.1.19 --move
+        sudo router-hosts record update '*.apps.lan' A 192.168.1.9",
+    );
+    attic.until("grep -r '^address=/\\*.apps.lan/fallback.*/192.168.1.9$' /etc/dnsmasq.d");
     lose_the_node(&lan, &mut attic);
 }
 

@@ -23,9 +23,10 @@ fn each_edit_reaches_the_virtual_ip_and_outlasts_its_source_and_the_nodes() {
     });
 
     chapter("following");
-    let token = attic.json("sudo router-hosts init --follow -f json")["next"]["token"].take();
+    let token =
+        attic.json("sudo router-hosts init --entries read-only -f json")["next"]["token"].take();
     cellar.run(&format!(
-        "sudo router-hosts join {token} --follow; sudo router-hosts vip add {VIP} --prefer"
+        "sudo router-hosts join {token} --entries read-only; sudo router-hosts vip add {VIP} --prefer"
     ));
     attic.run(&format!("sudo router-hosts vip add {VIP}"));
     until_redundant(&attic);
@@ -50,7 +51,7 @@ fn each_edit_reaches_the_virtual_ip_and_outlasts_its_source_and_the_nodes() {
     lan.until_answer(&[CELLAR], "git.lan", "192.168.1.7");
 
     chapter("an edit on the other machine");
-    attic.run("sudo router-hosts dns follow --allow-edits --yes");
+    attic.run("sudo router-hosts dns follow --entries follow --yes");
     cellar.until("sudo router-hosts host update printer.lan --ip 192.168.1.14 --move");
     lan.until_answer(&[ATTIC, VIP], "printer.lan", "192.168.1.14");
     until_redundant(&attic);

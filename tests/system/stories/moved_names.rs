@@ -67,11 +67,11 @@ fn upgrade_and_give_consent(home: &mut Home<'_>) {
         until_redundant(machine);
     }
     cellar.fails(&format!("{UPDATE_NAS} -f json"), &["FOLLOWED_NAME"]);
-    cellar.fails(&format!("{UPDATE_NAS} --move"), &["--allow-edits"]);
+    cellar.fails(&format!("{UPDATE_NAS} --move"), &["--entries follow"]);
     assert_eq!([attic.run(files), cellar.run(files)], before);
 
     for machine in [&*cellar, attic] {
-        machine.run("sudo router-hosts dns follow --allow-edits --yes");
+        machine.run("sudo router-hosts dns follow --entries follow --yes");
         until_redundant(machine);
     }
     // The job restarts dnsmasq for this line, and waits before the next restart.
@@ -335,10 +335,15 @@ impl<'a> Home<'a> {
             }
         }
 
-        let token = attic.json("sudo router-hosts init --follow -f json")["next"]["token"].take();
+        let read_only = match env::var_os("ROUTER_HOSTS_FIRST_PACKAGE") {
+            Some(_) => "--follow",
+            None => "--entries read-only",
+        };
+        let init = format!("sudo router-hosts init {read_only} -f json");
+        let token = attic.json(&init)["next"]["token"].take();
         attic.run(&format!("sudo router-hosts vip add {VIP} --prefer"));
         cellar.run(&format!(
-            "sudo router-hosts join {token} --follow; sudo router-hosts vip add {VIP}"
+            "sudo router-hosts join {token} {read_only}; sudo router-hosts vip add {VIP}"
         ));
         until_redundant(&attic);
         until_holds_vip(&attic);

@@ -32,7 +32,8 @@ fn the_router_answers_a_wildcard_and_a_new_name_also_without_the_node() {
     );
 
     without_warning(&attic, "router add 192.168.1.1 --kind dnsmasq");
-    migrate(&attic, &router);
+    attic.until("sudo router-hosts host get proxmox.lan");
+    assert_eq!(router.run("cat /etc/dnsmasq.d/names.conf"), OWN_ENTRIES);
     without_warning(&attic, "record add '*.apps.lan' A 192.168.1.9");
     lan.until_answer(&ROUTER, "wiki.apps.lan", "192.168.1.9");
     without_warning(
@@ -61,22 +62,10 @@ fn the_router_answers_a_wildcard_and_a_new_name_also_without_the_node() {
     attic.power_on();
     until_no_warning(&attic);
 
-    let left = attic.run("sudo router-hosts cluster leave --yes --keep-names -f table 2>&1");
+    let left = attic.run("sudo router-hosts cluster leave --yes -f table 2>&1");
     assert!(left.contains("no difference"), "{left}");
     router.run("test ! -e /etc/router-hosts-copy; sudo systemctl restart dnsmasq");
     assert_answers(&lan);
-}
-
-/// Moves the router's entries. Only the static lease of the node stays there.
-fn migrate(attic: &Debian<'_>, router: &Debian<'_>) {
-    let report = attic.json("sudo router-hosts migrate --router 192.168.1.1 --yes -f json");
-    assert_eq!(report["state"], "migrated", "{report}");
-    assert_eq!(
-        router.run("grep -v '^#' /etc/dnsmasq.d/names.conf"),
-        "dhcp-host=02:00:00:00:00:11,192.168.1.11\n",
-        "{report}"
-    );
-    attic.run("sudo router-hosts host get proxmox.lan");
 }
 
 #[track_caller]

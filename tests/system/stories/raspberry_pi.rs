@@ -100,7 +100,7 @@ fn flash<'a>(lan: &'a Lan, name: &str, number: u8, entries: &str) -> Debian<'a> 
     machine
 }
 
-/// attic migrates its entries. cellar gets dnsmasq beside the file that comes with Ubuntu's docker.io, and is followed.
+/// attic allows edits. cellar gets dnsmasq beside the file that comes with Ubuntu's docker.io, and is read-only.
 fn set_up(attic: &Debian<'_>, cellar: &Debian<'_>) {
     // Both `interface` and `except-interface` end Debian's `local-service`, so the machines answer the same devices.
     attic.write(
@@ -119,9 +119,12 @@ fn set_up(attic: &Debian<'_>, cellar: &Debian<'_>) {
         assert!(!machine.run("ip address show").contains(VIP));
         machine.run(&format!("{PERMIT_VRRP}; {command} --if-not-exists"));
     };
-    run_behind_firewall(attic, "init --migrate");
+    run_behind_firewall(attic, "init");
     let invitation = attic.json("sudo router-hosts invite -f json")["token"].take();
-    run_behind_firewall(cellar, &format!("join {invitation} --install --follow"));
+    run_behind_firewall(
+        cellar,
+        &format!("join {invitation} --install --entries read-only"),
+    );
     until_redundant(attic);
 }
 

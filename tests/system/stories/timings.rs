@@ -15,8 +15,11 @@ fn an_edit_and_a_boot_lead_to_an_answer() {
     let _router = lan.add_upstream(1);
     let mut attic = install_attic(&lan);
     let mut cellar = install_cellar(&lan);
-    let token = attic.json("sudo router-hosts init --follow -f json")["next"]["token"].take();
-    cellar.run(&format!("sudo router-hosts join {token} --follow"));
+    let token =
+        attic.json("sudo router-hosts init --entries read-only -f json")["next"]["token"].take();
+    cellar.run(&format!(
+        "sudo router-hosts join {token} --entries read-only"
+    ));
     attic.run("sudo router-hosts host add nas.lan 192.168.1.7");
     lan.until_answer(&[ATTIC, CELLAR], "nas.lan", "192.168.1.7");
     // After unanswered requests, the device would ask for a MAC address only once a second.

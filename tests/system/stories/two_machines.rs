@@ -7,7 +7,7 @@ use std::time::Instant;
 use super::lan::{Lan, PUBLIC_ADDRESS};
 use crate::support::{Debian, wait_for};
 
-/// With `ROUTER_HOSTS_FIRST_PACKAGE`, the owner sets everything up with that package, and then upgrades.
+/// With `ROUTER_HOSTS_FIRST_PACKAGE`, the owner sets everything up with that package of 0.10.0, and then upgrades.
 #[test]
 fn devices_get_their_names_from_the_installation_to_the_removal() {
     let begun = Instant::now();
@@ -50,21 +50,19 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
 
     chapter("Unbound listens only on loopback");
     assert_eq!(lan.ask(CELLAR[0], "nas.lan"), "no reply");
-    if first_package.is_some() {
-        open_unbound(&cellar, &UNBOUND_OPEN);
-    } else {
-        let settings = proposed_settings(&joined);
-        cellar.fails(VIP_ADD, &settings);
-        cellar.until("sudo router-hosts status -f json | grep RESOLVER_LOOPBACK_ONLY");
-        open_unbound(&cellar, &settings);
-    }
+    let settings = proposed_settings(&joined);
+    cellar.fails(VIP_ADD, &settings);
+    cellar.until("sudo router-hosts status -f json | grep RESOLVER_LOOPBACK_ONLY");
+    open_unbound(&cellar, &settings);
     until_names_at(&lan, &CELLAR);
 
-    // An earlier package lacks the command.
-    if first_package.is_none() {
-        chapter("migration");
-        migrate(&lan, &attic, &cellar);
+    chapter("the entries of each resolver reach the other");
+    if first_package.is_some() {
+        // The upgrade gets a migrated resolver and a followed one.
+        attic.run("sudo router-hosts migrate --yes");
+        cellar.run("sudo router-hosts dns follow --allow-edits --yes");
     }
+    until_own_entries(&lan);
 
     chapter("virtual IP");
     attic.run(VIP_ADD);
@@ -79,8 +77,7 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
             until_redundant(machine);
             assert_names_at(&lan, &VIP);
         }
-        migrate(&lan, &attic, &cellar);
-        until_redundant(&attic);
+        until_own_entries(&lan);
     }
 
     chapter("power cut of the holder");
@@ -104,18 +101,20 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
     }
 
     chapter("removal");
+    standby.run("sudo router-hosts host update printer.lan --ip 192.168.1.14 --move");
+    lan.until_answer(&[ATTIC, CELLAR].concat(), "printer.lan", "192.168.1.14");
     let (holder, standby) = holder_first(&mut attic, &mut cellar);
     holder.run("sudo apt-get remove -qy router-hosts");
     assert!(!holds_vip(holder));
     until_names_at(&lan, &VIP);
     purge(holder);
     purge(standby);
-    until_only_public_names(&lan);
+    until_kept_names(&lan);
 
     // The resolvers must also start without the files of the package.
     attic.run("sudo systemctl restart dnsmasq");
     cellar.run("sudo systemctl restart unbound");
-    until_only_public_names(&lan);
+    until_kept_names(&lan);
     chapter("end");
 }
 
@@ -150,22 +149,11 @@ fn cut_power_and_read_journal(lan: &Lan, holder: &mut Debian<'_>, standby: &Debi
     eprintln!("{}", standby.run(&format!("{journal} -o cat")));
 }
 
-/// Moves the entry of each resolver, which the other one then answers, too. The first move is undone.
-fn migrate(lan: &Lan, attic: &Debian<'_>, cellar: &Debian<'_>) {
-    for (machine, file, name, address, other) in [
-        (attic, DNSMASQ_ENTRIES, "printer.lan", "192.168.1.4", CELLAR),
-        (cellar, UNBOUND_ENTRIES, "scanner.lan", "192.168.1.5", ATTIC),
-    ] {
-        let text = machine.run(&format!("cat {file}"));
-        machine.run("sudo router-hosts migrate --yes; sudo router-hosts migrate --undo --yes");
-        assert_eq!(machine.run(&format!("cat {file}")), text);
-        lan.until_answer(&other, name, "NXDOMAIN");
-
-        let report = machine.json("sudo router-hosts migrate --yes -f json");
-        assert_eq!(report["state"], "migrated", "{report}");
-        machine.run(&format!("grep '^#.*{name}' {file}"));
-        lan.until_answer(&[ATTIC, CELLAR].concat(), name, address);
-    }
+#[track_caller]
+fn until_own_entries(lan: &Lan) {
+    let servers = [ATTIC, CELLAR].concat();
+    lan.until_answer(&servers, "printer.lan", "192.168.1.4");
+    lan.until_answer(&servers, "scanner.lan", "192.168.1.5");
 }
 
 /// The lines for Unbound that a message has in backquotes.
@@ -261,12 +249,19 @@ fn assert_names_at(lan: &Lan, servers: &[&str]) {
     }
 }
 
+/// Each resolver has all names with their last addresses, wherever they were entered.
 #[track_caller]
-fn until_only_public_names(lan: &Lan) {
+fn until_kept_names(lan: &Lan) {
     let servers = [ATTIC, CELLAR].concat();
-    lan.until_answer(&servers, "mail.example.com", PUBLIC_ADDRESS);
-    lan.until_answer(&servers, "nas.lan", "NXDOMAIN");
-    lan.until_answer(&servers, "wiki.apps.lan", "NXDOMAIN");
+    until_names_at(lan, &servers);
+    for (name, address) in [
+        ("printer.lan", "192.168.1.14"),
+        ("scanner.lan", "192.168.1.5"),
+        ("tv.lan", "192.168.1.7"),
+        ("films.media.lan", "192.168.1.6"),
+    ] {
+        lan.until_answer(&servers, name, address);
+    }
 }
 
 const ATTIC: [&str; 2] = ["192.168.1.11", "fd00::11"];
@@ -292,10 +287,3 @@ forward-zone:
     name: .
     forward-addr: 192.168.1.1
 ";
-
-/// What the owner of an earlier version has found in the manual of Unbound.
-const UNBOUND_OPEN: [&str; 3] = [
-    "interface-automatic: yes",
-    "access-control: 192.168.1.0/24 allow",
-    "access-control: fd00::/64 allow",
-];
