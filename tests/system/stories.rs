@@ -11,6 +11,7 @@ mod newcomer;
 mod one_router;
 mod queries;
 mod raspberry_pi;
+mod same_home;
 mod timings;
 mod two_machines;
 mod two_sites;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, absolute};
 use std::process::Command;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use test_support::needs;
 use test_support::process::run;
 
@@ -31,30 +31,13 @@ enum BesideResolved {
 
 /// With `follows`, attic allows edits, and the story ends after its second run.
 fn story(beside_resolved: BesideResolved, follows: bool) {
-    needs::programs(&["ansible-playbook", "ssh"]);
     let lan = Lan::boot();
     let _router = lan.add_upstream(1);
     let machines = [lan.add_debian("attic", 11), lan.add_debian("cellar", 12)];
 
     let home = tempfile::tempdir().unwrap();
     let package = absolute(machines[0].package(home.path())).unwrap();
-    let key = home.path().join("key");
-    run(&[
-        "ssh-keygen",
-        "-qt",
-        "ed25519",
-        "-N",
-        "",
-        "-f",
-        key.to_str().unwrap(),
-    ]);
-    let public_key = fs::read_to_string(key.with_extension("pub")).unwrap();
-    for machine in &machines {
-        machine.install("openssh-server python3 python3-apt");
-        machine.run(&format!(
-            "umask 077; mkdir -p ~/.ssh; echo '{public_key}' >~/.ssh/authorized_keys"
-        ));
-    }
+    let mut variables = admit_ansible(home.path(), &machines);
     let [attic, cellar] = &machines;
     let (with_resolved, with_dhcp) = match beside_resolved {
         BesideResolved::Dnsmasq => (attic, cellar),
@@ -72,16 +55,12 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
         "/etc/unbound/unbound.conf.d/upstream.conf",
         UNBOUND_UPSTREAM,
     );
-    let mut variables = json!({
-        "ansible_user": "owner",
-        "ansible_ssh_private_key_file": key,
-        "ansible_ssh_common_args": "-F /dev/null -o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no",
-        "ansible_python_interpreter": "/usr/bin/python3",
-        "router_hosts_package": package,
-        "router_hosts_site": "home",
-        "router_hosts_resolver": "{{ 'unbound' if inventory_hostname == 'cellar' else 'dnsmasq' }}",
-        "router_hosts_connect_options": "{{ ['--local', 'home.test'] if inventory_hostname == 'attic' else [] }}",
-    });
+    variables["router_hosts_package"] = json!(package);
+    variables["router_hosts_site"] = json!("home");
+    variables["router_hosts_resolver"] =
+        json!("{{ 'unbound' if inventory_hostname == 'cellar' else 'dnsmasq' }}");
+    variables["router_hosts_connect_options"] =
+        json!("{{ ['--local', 'home.test'] if inventory_hostname == 'attic' else [] }}");
     if follows {
         variables["router_hosts_entries"] =
             json!("{{ 'follow' if inventory_hostname == 'attic' else 'read-only' }}");
@@ -167,8 +146,41 @@ fn add_entries_beside_the_cluster(attic: &Debian<'_>, cellar: &Debian<'_>) {
     attic.until("sudo router-hosts status -f json | grep NAMES_DIFFER");
 }
 
+/// Lets Ansible log in to the machines with a key in `home`, and returns the variables for that.
+pub(super) fn admit_ansible(home: &Path, machines: &[Debian<'_>]) -> Value {
+    needs::programs(&["ansible-playbook", "ssh"]);
+    let key = home.join("key");
+    run(&[
+        "ssh-keygen",
+        "-qt",
+        "ed25519",
+        "-N",
+        "",
+        "-f",
+        key.to_str().unwrap(),
+    ]);
+    let public_key = fs::read_to_string(key.with_extension("pub")).unwrap();
+    for machine in machines {
+        machine.install("openssh-server python3 python3-apt");
+        machine.run(&format!(
+            "umask 077; mkdir -p ~/.ssh; echo '{public_key}' >~/.ssh/authorized_keys"
+        ));
+    }
+    json!({
+        "ansible_user": "owner",
+        "ansible_ssh_private_key_file": key,
+        "ansible_ssh_common_args": "-F /dev/null -o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no",
+        "ansible_python_interpreter": "/usr/bin/python3",
+    })
+}
+
 /// Runs the playbook in the network of the device, and returns its output. Its SSH connections end with its PID namespace.
-fn playbook(lan: &Lan, home: &Path, variables: &str, options: &[&str]) -> Result<String, String> {
+pub(super) fn playbook(
+    lan: &Lan,
+    home: &Path,
+    variables: &str,
+    options: &[&str],
+) -> Result<String, String> {
     let ended = Command::new("nsenter")
         .args(["--net", "--target", lan.device().process()])
         .args(["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"])
