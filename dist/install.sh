@@ -93,12 +93,6 @@ install_files() {
         mv "/$file.new" "/$file"
     done
     [ "$system" != systemd ] || ./own-unit.sh
-    [ "$system" != systemd ] || ./signal-hook.sh
-    if [ "$system" = openwrt ]; then
-        # shellcheck source=/dev/null
-        . ./old-hook.sh
-        replace_old_hook /etc/router-hosts/node.toml
-    fi
     if [ "$system" = systemd ] && [ -d /run/systemd/system ]; then
         systemd-sysusers router-hosts.conf
         systemd-tmpfiles --create router-hosts.conf

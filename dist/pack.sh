@@ -136,9 +136,7 @@ pack_tar_gz() {
     mkdir -p "$work/tar"
     install -m 755 dist/install.sh "$work/tar/install.sh"
     install -m 755 dist/own-unit.sh "$work/tar/own-unit.sh"
-    install -m 755 dist/signal-hook.sh "$work/tar/signal-hook.sh"
     install -m 755 dist/purge.sh "$work/tar/purge.sh"
-    install -m 644 dist/openwrt/old-hook.sh "$work/tar/old-hook.sh"
     install -m 644 dist/withdraw.sh dist/unfinished-migration.sh "$work/tar"
     cp -a "$tree" "$work/tar/files"
     archive "$work/tar" --transform="s,^\.,$name," | compressed >"$out/$name.tar.gz"
@@ -184,7 +182,7 @@ Description: $summary
 END
     for script in preinst postinst prerm postrm; do install -m 755 "dist/debian/$script" "$deb/DEBIAN/$script"; done
     # The unit has to be gone before the service starts again.
-    { cat dist/own-unit.sh && tail -qn +2 dist/signal-hook.sh dist/withdraw.sh dist/debian/postinst; } >"$deb/DEBIAN/postinst"
+    { cat dist/own-unit.sh && tail -qn +2 dist/withdraw.sh dist/debian/postinst; } >"$deb/DEBIAN/postinst"
     sed '1r dist/withdraw.sh' dist/debian/prerm >"$deb/DEBIAN/prerm"
     sed '1r dist/unfinished-migration.sh' dist/debian/preinst >"$deb/DEBIAN/preinst"
     # dpkg runs it when the files of the package are gone, so it has to contain this.
@@ -213,7 +211,7 @@ Section: net
 Description: $summary
 END
     install -m 755 dist/openwrt/postinst dist/openwrt/prerm "$ipk/control"
-    sed -e '1r dist/openwrt/old-hook.sh' -e '1r dist/withdraw.sh' dist/openwrt/postinst >"$ipk/control/postinst"
+    sed '1r dist/withdraw.sh' dist/openwrt/postinst >"$ipk/control/postinst"
     sed '1r dist/withdraw.sh' dist/openwrt/prerm >"$ipk/control/prerm"
     echo 2.0 >"$ipk/package/debian-binary"
     for half in control data; do archive "$ipk/$half" | compressed >"$ipk/package/$half.tar.gz"; done

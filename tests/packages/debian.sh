@@ -114,13 +114,8 @@ wait_for runs /usr/bin/router-hosts
 wait_for on router-hosts host get nas.lan
 grep -q "old binary.*/usr/local/bin/router-hosts" "$work/apt" || fail "no warning about the old binary: $(cat "$work/apt")"
 
-# An unchanged unit from before there were packages is replaced, too.
-own=/etc/systemd/system/router-hosts.service
-cp "$here/earlier.service" "$root$own"
-install_version 1.0.0 --reinstall
-is_gone "$own"
-
 # A unit that somebody wrote stays.
+own=/etc/systemd/system/router-hosts.service
 cp "$root/usr/lib/systemd/system/router-hosts.service" "$root$own"
 install_version 1.1.0
 [ -e "$root$own" ] || fail "the upgrade deleted $own"

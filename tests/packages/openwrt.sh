@@ -118,13 +118,7 @@ rm "$root/mnt/it's 50%"/*.backup
 on sh -c "logger() { cat; }; $(sed -n '2s/^\([^ ]* \)\{5\}//p' "$crontab")"
 cp "$root/mnt/it's 50%"/*.backup "$work/daily.backup" || fail "the line in the crontab made no backup"
 
-# use_old_hook: the configuration of version 0.1.
-use_old_hook() {
-    sed -i "/^command = /,/^'''/c command = \"killall -HUP dnsmasq\"" "$config"
-}
-
 cp "$config" "$work/config"
-use_old_hook
 : >"$root/tmp/log"
 
 # The stop takes longer than procd waits.
@@ -134,7 +128,7 @@ install_version 1.1.0 1
 [ "$(cat "$root/tmp/node")" != "$first" ] || fail "the upgrade did not restart the node"
 grep -q "shutdown: stopped" "$root/tmp/log" || fail "the node was killed"
 wait_for on router-hosts host get nas.lan
-cmp "$config" "$work/config" || fail "the upgrade did not replace the old hook"
+cmp "$config" "$work/config" || fail "the upgrade changed the configuration"
 [ "$(stat -c %a "$config")" = 600 ] || fail "the upgrade changed the mode of the configuration"
 
 # upgrade_firmware: what sysupgrade does with the files of the package and the node. Its archive has no directories.
@@ -166,11 +160,10 @@ is_gone /tmp/node /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K1
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 
 # The archive for other systems replaces the old hook, too.
-use_old_hook
 VERSION=1.1.0 "$here/../../dist/pack.sh" "$program" amd64 "$work/1.1.0" tar.gz
 tar -xzf "$work/1.1.0/router-hosts-1.1.0-linux-amd64.tar.gz" -C "$root/tmp"
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
-cmp "$config" "$work/config" || fail "install.sh did not replace the old hook"
+cmp "$config" "$work/config" || fail "install.sh changed the configuration"
 on /etc/init.d/router-hosts enable
 on /etc/init.d/router-hosts start
 serves /tmp/hosts/router-hosts nas.lan

@@ -526,15 +526,10 @@ fn openwrt_gets_options_and_the_safe_hook() {
     );
     // The rule in the included file keeps `local=` from this domain.
     machine.run("echo server=/internal/127.0.0.9 >/etc/dnsmasq.conf; router-hosts host add tv.internal 192.168.1.7 --wait");
-    machine.run(
-        r#"sed -zi "s/command = '''.*'''/command = OLD/" /etc/router-hosts/node.toml
-        sed -i "s/= OLD/= \"ubus call service signal '{\\\\\"name\\\\\":\\\\\"dnsmasq\\\\\"}'\"/" /etc/router-hosts/node.toml"#,
-    );
 
     has(
         &machine.run(APPLY),
         &[
-            "instead of `ubus call",
             "The devices of a get no records",
             "in internal still go to the upstream server, because a rule forwards it to 127.0.0.9",
             "Restarted dnsmasq and router-hosts.",

@@ -467,10 +467,8 @@ fn the_packages_are_complete_and_the_same_input_gives_the_same_bytes() {
     let listed = String::from_utf8(listed.stdout).unwrap();
     for path in [
         "install.sh",
-        "old-hook.sh",
         "own-unit.sh",
         "purge.sh",
-        "signal-hook.sh",
         "withdraw.sh",
         "files/usr/bin/router-hosts",
         "files/usr/lib/systemd/system/router-hosts.service",
@@ -506,44 +504,6 @@ fn each_package_has_the_name_and_version_that_its_installer_expects() {
         index["manifests"][0]["annotations"]["io.containerd.image.name"],
         "docker.io/library/router-hosts:1.2.3-rc.1"
     );
-}
-
-#[cfg(target_os = "linux")]
-#[test]
-fn an_upgrade_on_openwrt_replaces_only_the_old_default_hooks() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().join("node.toml");
-    let upgraded = |text: &str| {
-        fs::write(&path, text).unwrap();
-        let path = path.display();
-        let script = format!(". ../dist/openwrt/old-hook.sh; replace_old_hook {path} 2>&1");
-        let warns = shell(&script).contains("warning");
-        (fs::read_to_string(path.to_string()).unwrap(), warns)
-    };
-    let example = fs::read_to_string(deploy().join("openwrt/node.toml")).unwrap();
-    let new = &format!("'''{}'''", example.split("'''").nth(1).unwrap());
-    let example_of = |release: &str| {
-        shell(&format!(
-            "tar -xzOf ../tests/released/{release}.tar.gz ./deploy/openwrt/node.toml"
-        ))
-    };
-    let released = example_of("0.1.0-format-6");
-    let old = "\"killall -HUP dnsmasq\"";
-    let later = example_of("0.2.0-format-12");
-    let procd = r#""ubus call service signal '{\"name\":\"dnsmasq\"}'""#;
-    assert_eq!(upgraded(&later), (later.replace(procd, new), false));
-    assert_eq!(upgraded(&released), (released.replace(old, new), false));
-    assert_eq!(
-        upgraded("\tcommand='killall -HUP dnsmasq' # mine\r\n"),
-        (format!("\tcommand={new} # mine\r\n"), false)
-    );
-    for (text, warns) in [
-        (example.as_str(), false),
-        ("# command = \"killall -HUP dnsmasq\"\n", false),
-        ("command = \"killall -HUP dnsmasq; logger done\"\n", true),
-    ] {
-        assert_eq!(upgraded(text), (text.to_owned(), warns));
-    }
 }
 
 /// The values of a key in the systemd unit, in order.

@@ -4,7 +4,7 @@
 //! and those of `dns connect` are records.
 
 use std::fmt::Display;
-use toml_edit::{Document, Item};
+use toml_edit::Document;
 
 /// The text with this TOML value for a key; `None` if the text is no TOML, or a new key has no header to follow.
 pub fn with_key(text: &str, table: &str, key: &str, value: &str) -> Option<String> {
@@ -63,30 +63,6 @@ pub fn without_key(text: &str, table: &str, key: &str) -> Option<String> {
     Some(new)
 }
 
-/// The text in which each string `old` below a table is replaced by a TOML value; `None` without that table.
-pub fn with_string_replaced(text: &str, table: &str, old: &str, value: &str) -> Option<String> {
-    let document = Document::parse(text).ok()?;
-    let mut open: Vec<&Item> = vec![document.get(table)?];
-    let mut spans = Vec::new();
-    while let Some(item) = open.pop() {
-        if item.as_str() == Some(old) {
-            spans.extend(item.span());
-        } else if let Some(table) = item.as_table_like() {
-            open.extend(table.iter().map(|(_, child)| child));
-        } else {
-            open.extend((0_usize..).map_while(|index| item.get(index)));
-        }
-    }
-
-    // From the end, so that the earlier places stay valid.
-    hosts::sort::by_key(&mut spans, |span| span.start);
-    let mut new = text.to_owned();
-    for span in spans.into_iter().rev() {
-        new.replace_range(span, value);
-    }
-    Some(new)
-}
-
 /// A TOML string on one line. Each string of JSON is one.
 pub fn quoted(text: impl Display) -> String {
     reports::json_line(&text.to_string()).trim_end().to_owned()
@@ -139,15 +115,5 @@ mod tests {
     fn the_comment_above_a_removed_key_stays() {
         let rest = without_key(TEXT, "dns", "site").unwrap();
         assert!(rest.ends_with("[dns]\n# record\nb = 2\n"), "{rest}");
-    }
-
-    #[test]
-    fn a_string_is_replaced_in_each_notation_and_in_no_comment() {
-        let text = "# 'x'\n[hooks]\na = [{ c = 'x' }]\n[[hooks.b]]\nc = \"\"\"x\"\"\"\n";
-        let expected = "# 'x'\n[hooks]\na = [{ c = 1 }]\n[[hooks.b]]\nc = 1\n";
-        assert_eq!(
-            with_string_replaced(text, "hooks", "x", "1").unwrap(),
-            expected
-        );
     }
 }

@@ -40,8 +40,6 @@ pub enum CopiedRecords {
 /// Why a router with a copy gets no records.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum RecordsObstacle {
-    /// Its receiver is that of version 0.6 or earlier.
-    OldReceiver,
     /// Its dnsmasq is older than 2.86.
     OldDnsmasq,
     /// Its dnsmasq does not read the file.

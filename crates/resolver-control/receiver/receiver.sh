@@ -3,7 +3,6 @@
 #
 # A request is one line, and its reply ends with `ok`, `send`, `older`, `full MEDIUM BYTES` or `failed WHY`.
 #   look                                the clock; then `same`, or the sums of the files, the routes, the leases and the settings
-#   state                               for nodes of version 0.5: as `look`, with only the settings of DHCP
 #   hosts SIZE SHA256 LINEAGE REVISION  replaces the hosts; the bytes follow the reply `send`
 #   names SIZE SHA256                   the same for the names of other DHCP servers
 #   reservations SIZE SHA256 LINEAGE REVISION
@@ -562,6 +561,7 @@ named() {
 }
 
 # The files of the settings that do not exist, apart from those that ordinary routers lack. Their names stay in the cluster.
+# A node accepts only a receiver that sends the first line.
 # shellcheck disable=SC2086 # lists of paths
 missing() (
     set -f
@@ -645,27 +645,6 @@ look() {
     printf 'ipv6 forwarding %s\n%s\nok\n' "$forwarding" "$facts"
 }
 
-# A node of version 0.5 takes each line after `own` for a range or a reservation.
-state() {
-    date '+time %s'
-    files_state
-    read_settings
-    # The next `look` must not take these settings for its own.
-    listing='' settings_listing=''
-    domains=$(options | sed -n 's/^domain=\([A-Za-z0-9_.-]*\).*/\1/p' | sort -u)
-    [ "$domains" != "${domains%%[[:space:]]*}" ] || echo "domain $domains"
-    options | grep -q ^leasefile-ro || lines lease "$leases" 2048
-    if options | grep -q ^dhcp-range=; then
-        flags
-        {
-            options | grep -E '^(dhcp-(range|leasefile|ignore|lease-max)|[a-z4-]*interface)=|^leasefile-ro'
-            options | grep ^dhcp-host=
-            echo "$entries" | sed -n 's/^entry //p'
-        } | awk '!seen[$0]++ && ++count <= 2048 { print "own", substr($0, 1, 400) }'
-    fi
-    echo ok
-}
-
 if [ "${1:-}" = options ]; then read_settings && echo "main=$main" && options; exit; fi
 mkdir -p $run "$dir"
 trap 'rm -f "$new" $run/seen-$$ $run/read-$$' EXIT
@@ -692,7 +671,6 @@ while read -r request size sum lineage revision listed chosen && is_installed; d
     [ "$request" = look ] || is_saved=''
     case $request in
     look) look ;;
-    state) state ;;
     hosts) receive "$hosts" ;;
     names) receive "$names" ;;
     reservations) if [ -d ${reserved%/*} ]; then receive $reserved; else echo 'failed request'; fi ;;

@@ -24,7 +24,6 @@ use cluster::tasks::PartResult;
 use disabling::{Disabler, Outcome};
 use dns::ShortNames;
 use dnsmasq::Switch;
-use findings::faults::routers::add_command;
 use hosts::failover::{Own, Site};
 use hosts::trust::{Router, RouterKind};
 use hosts::{Owner, Projection, RenderOptions, ResolverEntries, Revision, hex, sha256};
@@ -109,7 +108,6 @@ impl Copier {
             hosts: None,
             rendered: None,
             disabler: Disabler::default(),
-            is_outdated: false,
         };
         let (mut login, mut pause) = (None, Duration::ZERO);
         loop {
@@ -231,8 +229,6 @@ struct Keeper<'a> {
     /// The last records and servers file.
     rendered: Option<Arc<records::Rendered>>,
     disabler: Disabler,
-    /// Whether the router has the receiver of version 0.5, which knows no `look`.
-    is_outdated: bool,
 }
 
 /// A file for the router.
@@ -259,12 +255,11 @@ impl Keeper<'_> {
         let mut session = Session::open(login).await?;
         let mut state = reply::Reply::default();
         let mut source = Arc::<RouterSource>::default();
-        self.is_outdated = false;
         if let Some(readings) = &readings {
             self.disabler.begin(readings);
         }
         loop {
-            state = self.look(&mut session, state).await?;
+            state = look(&mut session, state).await?;
             if !state.is_same {
                 source = Arc::new(RouterSource::of(&state, self.router.kind));
             }
@@ -369,33 +364,6 @@ impl Keeper<'_> {
         self.disabler
             .send(&plan, &records, session, readings, handles)
             .await
-    }
-
-    /// The present state of the router. `last` is the previous one of this session.
-    async fn look(
-        &mut self,
-        session: &mut Session,
-        last: reply::Reply,
-    ) -> Result<reply::Reply, Failure> {
-        if !self.is_outdated {
-            let mut reply = session.ask(b"look\n").await?;
-            match reply.end {
-                End::Ok if reply.is_same => {
-                    let time = reply.time;
-                    reply = last;
-                    reply.time = time;
-                    reply.is_same = true;
-                    return Ok(reply);
-                }
-                End::Ok => return Ok(reply),
-                _ => self.is_outdated = true,
-            }
-        }
-        let reply = session.ask(b"state\n").await?;
-        match reply.end {
-            End::Ok => Ok(reply),
-            other => Err(Failure::unexpected(&other)),
-        }
     }
 
     /// Waits for something that may change a file, at most until `end`.
@@ -533,11 +501,6 @@ impl Keeper<'_> {
             _ if state.is_unsaved => {
                 "it cannot save the hosts for a reboot; check that its flash is writable".to_owned()
             }
-            _ if self.is_outdated => format!(
-                "its receiver is that of version 0.5, which keeps the router busy and passes on public IPv6 addresses of hosts; \
-                 run `{}`",
-                add_command(self.router, None)
-            ),
             Some(leases) => leases.warning().cloned().unwrap_or_default(),
             None => format!(
                 "it shares no names of DHCP devices; add the line `[leases]` to node.toml on {node}, and restart that node"
@@ -571,6 +534,26 @@ impl Keeper<'_> {
         self.report
             .send_if_modified(|it| replace(it, now.clone()) != now);
     }
+}
+
+/// The present state of the router. `last` is the previous one of this session.
+async fn look(session: &mut Session, last: reply::Reply) -> Result<reply::Reply, Failure> {
+    let reply = session.ask(b"look\n").await?;
+    if reply.is_same {
+        return Ok(reply::Reply {
+            time: reply.time,
+            is_same: true,
+            ..last
+        });
+    }
+    // Before version 0.9, a receiver leaves out entries without saying so.
+    if !reply.own_hosts.reports_gaps {
+        return Err(Failure::new(
+            Fault::Receiver,
+            "has a receiver that is too old",
+        ));
+    }
+    Ok(reply)
 }
 
 /// The most upstream servers in the report of a router.

@@ -40,10 +40,6 @@ impl LanProbe<'_> {
     /// A failure that is `known` needs no query at the configured address.
     pub async fn run(&self, known: Option<LanFailure>) -> Option<LanOutcome> {
         let own = interface_addresses();
-        if own.is_empty() {
-            return self.without_interfaces().await;
-        }
-
         let mut failed: Option<(LanAddress, LanFailure)> = None;
         for candidate in self.candidates(&own) {
             let address = candidate.described(&own);
@@ -78,17 +74,6 @@ impl LanProbe<'_> {
             Err(same) if same == failure => Some((address, None)),
             _ => Some((address, Some(failure))),
         }
-    }
-
-    /// The systemd unit of an earlier version forbids listing the interfaces. Then only an answer is a result.
-    async fn without_interfaces(&self) -> Option<LanOutcome> {
-        let ip = self.preferred?;
-        self.ask(SocketAddr::new(ip, DEVICE_PORT)).await.ok()?;
-        let address = LanAddress {
-            ip: ip.to_string(),
-            ..LanAddress::default()
-        };
-        Some((address, None))
     }
 
     fn candidates<'a>(&self, own: &'a [OwnAddress]) -> Vec<&'a OwnAddress> {

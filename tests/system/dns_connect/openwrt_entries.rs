@@ -80,9 +80,7 @@ fn hosts_follow_static_leases_but_not_a_deletion_that_may_be_a_reset() {
 fn after_a_restore_the_package_advises_a_rejoin_only_if_the_others_can_have_a_quorum() {
     let machine = Machine::boot();
     let postinst = include_str!("../../../dist/openwrt/postinst");
-    machine.run(&format!(
-        "cat >/run/postinst <<'END'\nreplace_old_hook() {{ :; }}\n{postinst}END"
-    ));
+    machine.run(&format!("cat >/run/postinst <<'END'\n{postinst}END"));
     for (members, vote_folder, next) in [
         (
             2,

@@ -9,7 +9,6 @@ use super::{
     ADD, APPLY, FILES, INIT, IS_RESERVED, LEASE, Machine, RESERVE, UNDO, UPSTREAM, follows_changes,
     has, serves_leases, serves_wildcards,
 };
-use crate::remedies::Printed;
 
 const STATUS: &str = "router-hosts cluster status -f table";
 const PID: &str = "/run/pihole-FTL.pid";
@@ -154,36 +153,6 @@ fn the_hook_ends_no_pi_hole_that_starts_and_no_other_process() {
             words.replace(' ', "")
         ));
     };
-    // The old command, as the package and as `dns connect` find it.
-    let config = "/etc/router-hosts/node.toml";
-    let old = format!("kill -HUP $(cat {PID})");
-    let as_released = format!(
-        r#"sed -zi "s/'''.*'''/\"OLD\"/" {config}; sed -i 's,OLD,{old},' {config}
-        sed -i /ProtectProc/d /etc/systemd/system/router-hosts.service.d/resolver.conf"#
-    );
-    let settings =
-        format!("cat {config}; grep -r ^ProtectProc /etc/systemd/system/router-hosts.service.d");
-    let new = machine.run(&settings);
-    machine.run(&as_released);
-    has(
-        &machine.run(include_str!("../../../dist/signal-hook.sh")),
-        &["now signals pihole-FTL"],
-    );
-    assert_eq!(machine.run(&settings), new);
-    assert_eq!(
-        machine.run(include_str!("../../../dist/signal-hook.sh")),
-        ""
-    );
-    machine.run(&format!("{as_released}; systemctl restart router-hosts"));
-    let outdated = Printed::of(
-        "HookOutdated",
-        "can stop the resolver on attic",
-        &[&machine],
-    );
-    has(&outdated.ends_it(), &[&format!("instead of `{old}`")]);
-    assert_eq!(machine.run(&settings), new);
-    assert!(!machine.run(STATUS).contains("can stop"));
-
     machine.run("systemctl stop pihole-FTL; router-hosts host add a.lan 192.168.1.21");
     hook_has_run("last output: pihole-FTL is stopped\"");
     machine.run(&format!(
@@ -196,8 +165,9 @@ fn the_hook_ends_no_pi_hole_that_starts_and_no_other_process() {
         machine.run("touch /run/pihole-delay; systemctl restart pihole-FTL");
         machine.until(&format!("test -s {PID}"));
     };
+    // A plain signal ends it.
     start();
-    machine.run(&old);
+    machine.run(&format!("kill -HUP $(cat {PID})"));
     machine.until(&format!("test ! -e /proc/$(cat {PID})/fd/0"));
     machine.run(&format!("rm {PID}"));
     start();
@@ -357,7 +327,7 @@ fn synced_lines_of_an_earlier_version_are_converted_or_else_restored() {
 #[test]
 fn the_links_of_version_0_7_are_converted_and_a_later_line_is_checked() {
     let machine = connected();
-    let state = format!("{LINES}; cat {FILE}; find /etc/pihole -type l");
+    let state = format!("{LINES}; cat {FILE}");
     let converted = machine.run(&state);
     machine.run(&format!(
         r#"rm {FILE}; mkdir /etc/pihole/router-hosts; cd /etc/pihole/router-hosts; touch /run/before

@@ -179,10 +179,7 @@ fn a_removed_ipk_leaves_the_names_and_an_upgrade_keeps_all() {
     let settings = "cat /run/committed /etc/router-hosts/node.toml";
     let connected = machine.run(settings);
     let prerm = [include_str!("../../../dist/openwrt/prerm")];
-    let postinst = [
-        include_str!("../../../dist/openwrt/old-hook.sh"),
-        include_str!("../../../dist/openwrt/postinst"),
-    ];
+    let postinst = [include_str!("../../../dist/openwrt/postinst")];
 
     run_script(&machine, &prerm, "PKG_UPGRADE=1 sh $script upgrade 9.0");
     assert_eq!(machine.run(settings), connected);

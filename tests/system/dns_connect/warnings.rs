@@ -214,8 +214,6 @@ fn the_program_at_port_53_is_checked_instead_of_a_dnsmasq_behind_it() {
         "echo port=54 >/etc/dnsmasq.conf; systemctl restart dnsmasq; {INIT}; {ADD}
         {front} --server=/lan/127.0.0.1#54"
     ));
-    // The unit of version 0.2.
-    machine.run("sed -i /^ExecStopPost/d /etc/systemd/system/router-hosts.service");
     has(
         &machine.run(APPLY),
         &[
@@ -223,9 +221,6 @@ fn the_program_at_port_53_is_checked_instead_of_a_dnsmasq_behind_it() {
             "forward the domains of your names to 127.0.0.1:54",
         ],
     );
-    has(
-        &machine.run(FILES),
-        &["address = \"127.0.0.1:53\"", "resolver.conf:ExecStopPost=-"],
-    );
+    has(&machine.run(FILES), &["address = \"127.0.0.1:53\""]);
     has(&machine.run(APPLY), &["No step is missing."]);
 }

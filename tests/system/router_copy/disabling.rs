@@ -284,8 +284,8 @@ fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
     let router = Router::boot(&switch, 2);
     router.run(SECTIONS);
     router.add(&node);
-    router.install_receiver(include_str!("../../released/receiver-0.9.0.sh"));
-    router.run(&format!("rm {HOME}/disable"));
+    let released = include_str!("../../released/receiver-0.10.0.sh");
+    router.install_receiver(released);
     node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     node.run("router-hosts record add '*.more.lan' A 10.0.0.98");
     until_addresses(&node, "a.more.lan", "10.0.0.98");
@@ -298,6 +298,7 @@ fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
         "{TYPING} router-hosts dns follow --router 192.168.1.2 --entries follow"
     ));
     until_movable(&node, "git.lan");
+    assert!(router.run(&format!("cat {HOME}/receiver")) != released);
     router.add(&node);
     router.run(FORGET_RESTART);
     node.run("router-hosts host delete git.lan --move");

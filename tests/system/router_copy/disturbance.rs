@@ -207,19 +207,27 @@ fn a_router_is_added_before_the_first_host_and_cleaned_by_the_last_node() {
 }
 
 #[test]
-fn the_receiver_of_version_0_5_keeps_working_and_the_status_says_to_replace_it() {
+fn the_last_released_receiver_works_and_one_that_is_too_old_is_one_problem() {
     let switch = Switch::boot();
     let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
     router.add(&node);
-    router.run(&format!(
-        "echo leases=/tmp/dhcp.leases >>{HOME}/settings; echo '0 02:00:00:00:00:01 192.168.1.120 phone *' >/tmp/dhcp.leases"
-    ));
-    router.install_receiver(include_str!("../../released/receiver-0.5.0.sh"));
-    node.until("router-hosts status | grep 'that of version 0.5.*router add'");
+    let released = include_str!("../../released/receiver-0.10.0.sh");
+    router.install_receiver(released);
     node.run("router-hosts host add tv.lan 192.168.1.9");
     until_answers(&node, 2, "tv.lan", "192.168.1.9");
-    until_answers(&node, 11, "phone.lan", "192.168.1.120");
-    let added = router.add(&node);
-    assert!(!added.contains("version 0.5"), "{added}");
-    node.until(&script::lacks("router-hosts status", "'version 0.5'"));
+
+    router.install_receiver(&released.replace("echo named reports gaps", ""));
+    let status = "{ router-hosts status -f json || true; }";
+    node.until(&format!("{status} | grep 'receiver that is too old'"));
+    node.run("router-hosts host add pc.lan 192.168.1.5");
+    let status = node.json(status);
+    let [problem] = status["problems"].as_array().unwrap().as_slice() else {
+        panic!("{status:#}");
+    };
+    let remedy = "router-hosts router add 192.168.1.2 --kind openwrt";
+    assert!(problem.to_string().contains(remedy), "{problem:#}");
+
+    router.add(&node);
+    until_answers(&node, 2, "pc.lan", "192.168.1.5");
+    node.until(&script::lacks("router-hosts status", "'too old'"));
 }

@@ -15,12 +15,12 @@ fn the_settings_of_a_router_are_read_as_dnsmasq_reads_them() {
     router.add(&node);
     assert_eq!(
         router.run(&format!(
-            "echo state | {HOME}/receiver | grep -E '^(reserves|own dhcp-(range|host))'"
+            "echo look | {HOME}/receiver | sed 's/^set *//' | grep -E '^(reserves|dhcp-(range|host))'"
         )),
         "reserves
-own dhcp-range=192.168.1.100,192.168.1.200
-own dhcp-host=02:00:00:00:00:01,192.168.1.61
-own dhcp-host=02:00:00:00:00:02,192.168.1.62
+dhcp-range=192.168.1.100,192.168.1.200
+dhcp-host=02:00:00:00:00:01,192.168.1.61
+dhcp-host = 02:00:00:00:00:02,192.168.1.62
 "
     );
 }
@@ -36,14 +36,14 @@ fn arguments_and_quoted_values_are_settings_of_a_router() {
         systemctl stop dnsmasq; echo 0 02:00:00:00:00:01 10.0.0.7 tv >"/run/pi's leases"
         echo 'DNSMASQ_OPTS="-q -F10.0.0.5,10.0.0.9 --dhcp-host=tv,10.0.0.2"' >/etc/default/dnsmasq"#
     ));
-    let state = format!("echo state | {HOME}/receiver | grep -E '^(domain|lease|own dhcp-[rh])'");
-    let expected = "domain home\nlease 0 02:00:00:00:00:01 10.0.0.7 tv
-own dhcp-range=10.0.0.5,10.0.0.9\nown dhcp-host=tv,10.0.0.2\n";
+    let state = format!("echo look | {HOME}/receiver | grep -E '^(lease|set (domain|dhcp-[rh]))'");
+    let expected = "lease 0 02:00:00:00:00:01 10.0.0.7 tv\nset domain = \"home\"
+set dhcp-range=10.0.0.5,10.0.0.9\nset dhcp-host=tv,10.0.0.2\n";
     assert_eq!(linux.run(&state), expected);
     linux.run(": >/etc/dnsmasq.conf; dnsmasq -x /run/dnsmasq/dnsmasq.pid --dhcp-range 10.0.0.5,10.0.0.9 -G tv,10.0.0.3");
     assert_eq!(
         linux.run(&state),
-        "domain \nown dhcp-range=10.0.0.5,10.0.0.9\nown dhcp-host=tv,10.0.0.3\n"
+        "set dhcp-range=10.0.0.5,10.0.0.9\nset dhcp-host=tv,10.0.0.3\n"
     );
 }
 
@@ -59,7 +59,7 @@ fn only_changed_settings_need_a_restart_of_dnsmasq() {
     // A start in the past, because a shell may compare whole seconds.
     linux.run("touch -d '-1 hour' /etc/dnsmasq.conf /etc/dnsmasq.d /etc/dnsmasq.d/* /run/dnsmasq/dnsmasq.pid");
     let needs_restart = |change: &str| {
-        let state = linux.run(&format!("{change}\necho state | {HOME}/receiver"));
+        let state = linux.run(&format!("{change}\necho look | {HOME}/receiver"));
         state.contains("\nrestart\n")
     };
     assert!(!needs_restart(&install));

@@ -48,7 +48,7 @@ fn imported_records_are_right_before_and_after_their_lines_are_deleted() {
 }
 
 #[test]
-fn the_receiver_of_version_0_6_gets_only_hosts_until_the_printed_command_replaces_it() {
+fn a_router_that_reads_no_records_gets_only_hosts_until_the_printed_command_repairs_it() {
     let switch = Switch::boot();
     let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
     node.needs(&["keepalived"]);
@@ -57,7 +57,8 @@ fn the_receiver_of_version_0_6_gets_only_hosts_until_the_printed_command_replace
         "echo dhcp-range=192.168.1.100,192.168.1.199 >/etc/ranges; printf '{own}' >/etc/dnsmasq.conf; {RESTART}"
     ));
     router.add(&node);
-    router.install_receiver(include_str!("../../released/receiver-0.6.0.sh"));
+    let receiver = router.run(&format!("cat {}/receiver", super::HOME));
+    router.install_receiver(&receiver.replace("echo records $state", "echo records unread"));
     node.run("router-hosts host add pc.lan 192.168.1.5");
     until_answers(&node, 2, "pc.lan", "192.168.1.5");
     // The node notes that the receiver takes no records between the first hosts of a session and the next.

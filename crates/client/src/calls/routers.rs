@@ -29,7 +29,7 @@ pub struct StoredRouter {
     /// Whether the cluster did not have it before.
     pub is_new: bool,
     revision: u64,
-    /// Whether its copy had only hosts, as with the receiver of an earlier version.
+    /// Whether its copy had only hosts, as when its dnsmasq did not read the file with the records.
     lacked_records: bool,
 }
 

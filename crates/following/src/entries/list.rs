@@ -25,8 +25,6 @@ pub enum Location {
     Settings,
     /// The same for OpenWrt, where most entries are on a page.
     OpenWrtSettings,
-    /// The script on a router that reads its files.
-    Receiver,
 }
 
 impl EntryList {
@@ -98,7 +96,6 @@ impl fmt::Display for Location {
             Self::Arguments => out.write_str("the arguments of dnsmasq"),
             Self::Settings => out.write_str("its settings"),
             Self::OpenWrtSettings => write!(out, "{}, or its files", Page::LuCi),
-            Self::Receiver => out.write_str("its receiver"),
         }
     }
 }

@@ -16,12 +16,10 @@ pub(super) use writing::Changed;
 use super::Kind;
 use super::container::lines as in_container;
 use super::editors::pihole::file::{INCLUDE, PiHoleFile, is_included};
-use super::editors::pihole::links::{self, Links};
 use super::editors::unbound::conf as unbound;
 use super::editors::unbound::mounted::MountedSettings;
 use super::line_store::{LineEdit, LineStore, SharedStore};
 use super::report::ConnectionStep;
-use super::settings::PIHOLE_FILES;
 use super::step::Step;
 use crate::system::files::{read, unusable, write};
 use crate::system::node_change::without_table;
@@ -119,7 +117,6 @@ pub(super) struct Additions {
     servers: Option<String>,
     /// Whether unbound.conf has our line that includes the file for Unbound.
     has_unbound_include: bool,
-    links: Links,
 }
 
 impl Additions {
@@ -146,7 +143,6 @@ impl Additions {
             unbound: read(Path::new(unbound::FILE))?,
             servers: read(Path::new(SERVERS_FILE))?,
             has_unbound_include: unbound::has_main_include(),
-            links: links::read(),
         };
         if let Some(mounted) = additions.mounted_unbound() {
             additions.unbound = mounted.read_file()?;
@@ -197,10 +193,6 @@ impl Additions {
 
     pub(super) const fn has_servers_file(&self) -> bool {
         self.servers.is_some()
-    }
-
-    pub(super) fn has_links(&self) -> bool {
-        !self.links.is_empty()
     }
 
     pub(super) fn block_has(&self, line: &str) -> bool {
@@ -305,16 +297,12 @@ impl Additions {
             Step::RemoveKey { table, key } => {
                 self.edit(|text| toml_text::without_key(text, table, key))
             }
-            Step::ReplaceHook { old, new } => {
-                self.edit(|text| toml_text::with_string_replaced(text, "hooks", old, new))
-            }
             Step::RemoveTable { line } => {
                 let rest = without_table(self.inside(), line);
                 self.config = self.config.replacen(self.inside(), &rest, 1);
             }
 
             Step::ServersFile => _ = self.servers.get_or_insert_default(),
-            Step::RemoveLinks => self.links.clear(),
             Step::UnboundInclude { .. } => self.has_unbound_include = true,
             Step::Unbound { text, .. } => self.unbound.get_or_insert_with(head).push_str(text),
             Step::Unit { lines, .. } => {
@@ -389,9 +377,6 @@ impl Additions {
                 SYSTEM_HOSTS,
                 &format!("{address} from the line of 127.0.1.1"),
             );
-        }
-        if self.has_links() {
-            removed(PIHOLE_FILES, "the directory");
         }
         if self.has_unbound_include {
             removed(

@@ -3,7 +3,6 @@
 pub(crate) mod pihole {
     pub(crate) mod file;
     pub(crate) mod lines;
-    pub(crate) mod links;
     pub(crate) mod running;
 }
 

@@ -16,7 +16,7 @@ use super::line_store::LineStore;
 use super::{Connect, DNS_PORT, Kind, leases, settings};
 use crate::system::files;
 use crate::system::files::published;
-use crate::system::{is_openwrt, own_node::OwnNode, service::missing_park_line};
+use crate::system::{is_openwrt, own_node::OwnNode};
 use client::client_files::unusable;
 use dns::local_domain::Served;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
@@ -74,8 +74,6 @@ pub(super) struct System {
     pub(super) node_uid: u32,
     /// The drop-in for signals that an earlier manual had users install.
     pub(super) manual_drop_in: String,
-    /// The line for `dns park`, if the unit lacks it.
-    pub(super) missing_park_line: Option<String>,
     /// The groups that may read the lease files.
     pub(super) lease_groups: Vec<String>,
     /// The lease file of the resolver, if it has current names although DHCP is off.
@@ -273,7 +271,6 @@ impl System {
             manual_drop_in: settings::text(
                 &Path::new(DROP_IN).with_file_name("signal-resolver.conf"),
             ),
-            missing_park_line: missing_park_line(additions.drop_in()),
             lease_groups: leases::groups(&node.config),
             leftover_leases: leases::leftover_file(resolver, &node.config),
             hosts_text: settings::text(Path::new(SYSTEM_HOSTS)),

@@ -175,7 +175,7 @@ impl Plan {
             .any(|step| matches!(step, Step::MovedLine { .. }));
         self.steps.iter().enumerate().any(|(at, step)| match step {
             _ if self.for_later_dhcp.contains(&at) => false,
-            Step::MovedLine { .. } | Step::RemoveLine { .. } | Step::RemoveLinks => false,
+            Step::MovedLine { .. } | Step::RemoveLine { .. } => false,
             Step::PiHoleInclude { .. } => !converts,
             _ => !fallbacks::is_fallback(step),
         })

@@ -4,7 +4,6 @@ use super::additions::{DROP_IN, SERVERS_FILE};
 use super::editors::{pihole::file::INCLUDE, unbound::conf as unbound};
 use super::line_store::LineStore;
 use super::report::ConnectionStep;
-use super::settings::PIHOLE_FILES;
 use crate::system::own_node::config_path;
 use dnsmasq::SYSTEM_HOSTS;
 use std::net::IpAddr;
@@ -34,8 +33,6 @@ pub(super) enum Step {
     UnboundInclude { file: String, line: String },
     /// The constant line in `misc.dnsmasq_lines`, which is the store `setting`.
     PiHoleInclude { setting: LineStore },
-    /// Removes the links that version 0.7 gave a Pi-hole.
-    RemoveLinks,
     /// Settings of the service.
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
@@ -46,9 +43,6 @@ pub(super) enum Step {
     MovedLine { line: String },
     /// The address for the line of /etc/hosts with the name of the machine.
     OwnAddress { name: String, address: IpAddr },
-    /// Replaces the command of a hook that can stop the resolver, wherever it is. `new` is a TOML value. This step is
-    /// not undone.
-    ReplaceHook { old: String, new: String },
 }
 
 impl Step {
@@ -91,10 +85,6 @@ impl Step {
                 setting.place().into(),
                 format!("{INCLUDE}, the same line in each Pi-hole"),
             ),
-            Self::RemoveLinks => (
-                PIHOLE_FILES.into(),
-                "no links, which no line needs any more".into(),
-            ),
             Self::RemoveLine { setting, line } => (setting.place().into(), format!("no {line}")),
             Self::MovedLine { line } => (
                 store.place().into(),
@@ -105,10 +95,6 @@ impl Step {
             Self::OwnAddress { name, address } => (
                 SYSTEM_HOSTS.into(),
                 format!("{address} for {name}, so devices get the address of this machine"),
-            ),
-            Self::ReplaceHook { old, .. } => (
-                config,
-                format!("a safe command instead of `{old}`, which can stop a resolver"),
             ),
         };
         ConnectionStep { place, change }

@@ -285,17 +285,6 @@ fn install_scripts() -> Result<(), Failure> {
     Ok(())
 }
 
-/// The line that parks the routes of a killed node, if the installed unit and `drop_in` lack it, as in version 0.2.
-pub(crate) fn missing_park_line(drop_in: &str) -> Option<String> {
-    let installed = UNITS
-        .iter()
-        .find_map(|it| fs::read_to_string(unit(it)).ok())?;
-    let parks = |line: &&str| line.starts_with("ExecStopPost=") && line.contains(" dns park");
-    let present = installed.lines().chain(drop_in.lines()).find(parks);
-    let line = UNIT.lines().find(parks).filter(|_| present.is_none());
-    line.map(with_this_program)
-}
-
 fn unit(directory: &str) -> PathBuf {
     Path::new(directory).join("router-hosts.service")
 }

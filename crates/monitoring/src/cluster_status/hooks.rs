@@ -12,7 +12,6 @@ pub fn to_wire(report: &HookReport) -> Hook {
         event,
         last,
         has_succeeded_before,
-        is_outdated: _,
         runs,
         failures,
     } = report;
@@ -77,7 +76,6 @@ mod tests {
     fn report(result: Option<HookResult>) -> HookReport {
         HookReport {
             has_succeeded_before: false,
-            is_outdated: false,
             name: "reload".into(),
             event: Event::Success,
             last: result.map(|result| HookRun {

@@ -131,15 +131,6 @@ impl Directory {
         )
     }
 
-    /// Puts a symbolic link to `target` in the place of a file.
-    ///
-    /// # Errors
-    /// The link cannot be created.
-    pub fn link(&self, name: &str, target: &Path) -> io::Result<()> {
-        self.remove(name)?;
-        Ok(rustix::fs::symlinkat(target, &self.0, name)?)
-    }
-
     /// Removes a file, if it exists.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! The commands that make a resolver read its files again, and the commands of earlier versions, which can stop it.
+//! The commands that make a resolver read its files again.
 
 /// A resolver that gets SIGHUP by the process id in a file.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +22,7 @@ pub const PIHOLE: Signalled = Signalled {
 };
 
 impl Signalled {
-    /// The command, as a TOML value. `dist/signal-hook.sh` writes the same text.
+    /// The command, as a TOML value.
     ///
     /// Pi-hole writes its process id long before it handles SIGHUP, which would end it. The last digit of `SigCgt` is
     /// odd once a process has that handler (proc(5)). A resolver without the handler has yet to read its files.
@@ -38,7 +38,7 @@ if grep -q "^SigCgt:.*[13579bdf]$" "/proc/$pid/status"; then kill -HUP "$pid"; f
     }
 }
 
-/// The command for OpenWrt, as a TOML value. `dist/openwrt/old-hook.sh` writes the same text.
+/// The command for OpenWrt, as a TOML value.
 ///
 /// The service script and the jail of dnsmasq have its name, too, and a signal can end them. So only the program itself
 /// gets one, and as in [`Signalled::command`] only while it has a handler. Its children ignore the signal, and may end.
@@ -50,18 +50,3 @@ for pid in $pids; do
   kill -HUP "$pid" || [ ! -e "/proc/$pid" ] || exit 1
 done
 '''"#;
-
-/// Whether an earlier version has written or recommended exactly this command, which can stop a resolver.
-pub fn is_outdated(command: &str) -> bool {
-    let of_openwrt = [
-        "killall -HUP dnsmasq",
-        r#"ubus call service signal '{"name":"dnsmasq"}'"#,
-    ];
-    of_openwrt.contains(&command) || signalled_blindly(command).is_some()
-}
-
-/// The resolver for which this is the command of earlier versions, which signals any process with that id.
-pub fn signalled_blindly(command: &str) -> Option<Signalled> {
-    let is_for = |one: &Signalled| command == format!("kill -HUP $(cat {})", one.pid_file);
-    [DNSMASQ, PIHOLE].into_iter().find(is_for)
-}

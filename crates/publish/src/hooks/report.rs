@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hosts::Revision;
 
-use super::{Event, ExitKind, Hook, reload};
+use super::{Event, ExitKind, Hook};
 
 /// The state of one hook of this node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,8 +18,6 @@ pub struct HookReport {
     pub last: Option<HookRun>,
     /// Whether it has succeeded in an earlier process of this node, with its present command.
     pub has_succeeded_before: bool,
-    /// Whether its command is one of an earlier version that can stop the resolver.
-    pub is_outdated: bool,
     /// The number of runs since this process started.
     pub runs: u64,
     /// The number of failed runs.
@@ -69,7 +67,6 @@ impl HookReport {
             event: hook.event,
             last: None,
             has_succeeded_before: false,
-            is_outdated: hook.line().is_some_and(reload::is_outdated),
             runs: 0,
             failures: 0,
         }

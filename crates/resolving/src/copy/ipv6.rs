@@ -11,7 +11,7 @@ use std::path::Path;
 /// What the receiver reports about IPv6, beside the settings of dnsmasq.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Ipv6Facts {
-    /// `None` from a receiver of version 0.6 or earlier.
+    /// Whether the machine forwards IPv6; `None` if that cannot be read.
     is_routed: Option<bool>,
     has_radvd: bool,
     /// One item for each line of `/proc/net/if_inet6`.
@@ -64,8 +64,7 @@ impl Ipv6Facts {
         sections.any(|section| section.serves_dhcpv6)
     }
 
-    /// The devices with a static lease that odhcpd reads; `None` unless it serves DHCPv6. A receiver of version 0.7 or
-    /// earlier names no device.
+    /// The devices with a static lease that odhcpd reads; `None` unless it serves DHCPv6.
     pub(crate) fn odhcpd_macs(&self) -> Option<BTreeSet<Mac>> {
         let sections = self.odhcpd.iter().flat_map(BTreeMap::values);
         let macs = sections.flat_map(|section| &section.macs).copied();

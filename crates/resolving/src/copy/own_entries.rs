@@ -7,13 +7,13 @@ use std::net::IpAddr;
 /// What a receiver says about the user's hosts files.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct OwnHosts {
-    /// The host name of the router; `None` from a receiver of version 0.7 or earlier.
-    pub(super) machine: Option<String>,
+    /// The host name of the router.
+    pub(super) machine: String,
     hosts: Vec<(String, IpAddr)>,
     pub(super) is_cut: bool,
-    /// Whether the receiver reports `missing`, and wildcards that it leaves out. Those before version 0.9 do not.
+    /// Whether the receiver reports `missing`, and wildcards that it leaves out.
     pub(super) reports_gaps: bool,
-    /// Whether OpenWrt's settings turn DHCP on in a network. Receivers before version 0.9 do not tell.
+    /// Whether OpenWrt's settings turn DHCP on in a network.
     pub(super) has_dhcp_pool: bool,
     /// The first file that the settings name, and that does not exist.
     pub(super) missing: Option<String>,
@@ -25,7 +25,7 @@ impl OwnHosts {
     /// Takes a line of the reply, without its tag.
     pub(super) fn add(&mut self, fact: &str) {
         match fact.split_once(' ') {
-            Some(("machine", name)) => self.machine = Some(printable(name)),
+            Some(("machine", name)) => self.machine = printable(name),
             Some(("missing", path)) => _ = self.missing.get_or_insert_with(|| printable(path)),
             Some(("restored", time)) => self.restored_at = Some(printable(time)),
             Some(("reports", "gaps")) => self.reports_gaps = true,

@@ -26,7 +26,7 @@ pub(super) struct Rendered {
     has_records: bool,
     /// The first names that the router has only by `expand-hosts`.
     completed_names: Vec<String>,
-    own_entries: Option<RouterEntries>,
+    own_entries: RouterEntries,
 }
 
 #[derive(PartialEq)]
@@ -119,9 +119,9 @@ impl Keeper<'_> {
         let names = &rendered.completed_names;
         self.report
             .send_if_modified(|copy| replace(&mut copy.completed_names, names.clone()) != *names);
-        let entries = &rendered.own_entries;
+        let entries = Some(rendered.own_entries.clone());
         self.report
-            .send_if_modified(|copy| replace(&mut copy.own_entries, entries.clone()) != *entries);
+            .send_if_modified(|copy| replace(&mut copy.own_entries, entries.clone()) != entries);
         self.rendered = Some(Arc::clone(&rendered));
         Ok(rendered)
     }
@@ -220,12 +220,10 @@ fn offer(lines: &str, order: &str) -> Offer {
 
 /// Why a router in this state gets no records.
 pub(super) fn obstacle(state: &Reply) -> Option<RecordsObstacle> {
-    match state.reads_records {
-        None => Some(RecordsObstacle::OldReceiver),
-        Some(false) => Some(RecordsObstacle::Unread),
-        Some(true) if state.version < Some(WILDCARDS_SINCE) => Some(RecordsObstacle::OldDnsmasq),
-        Some(true) => None,
+    if !state.reads_records {
+        return Some(RecordsObstacle::Unread);
     }
+    (state.version < Some(WILDCARDS_SINCE)).then_some(RecordsObstacle::OldDnsmasq)
 }
 
 /// The lines from which any node can tell how the router will complete a new short name.

@@ -10,7 +10,7 @@ use dnsmasq::{Settings, Switch};
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
-/// One reply. Only those to `look`, `state` and `entries` have facts.
+/// One reply. Only those to `look` and `entries` have facts.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Reply {
     /// The router's clock, in seconds since 1970.
@@ -33,9 +33,9 @@ pub struct Reply {
     pub needs_restart: bool,
     /// Whether all facts but the time are those of the last reply.
     pub is_same: bool,
-    /// The options of its dnsmasq. The receiver of version 0.5 sends none.
+    /// The options of its dnsmasq.
     pub settings: Settings,
-    /// Changes with its own hosts files; empty from a receiver of version 0.6 or earlier.
+    /// Changes with its own hosts files.
     pub own_hosts_sum: String,
     /// The names without a dot in those files, as lines of a hosts file.
     pub short_hosts: String,
@@ -45,8 +45,8 @@ pub struct Reply {
     pub version: Option<(u32, u32)>,
     /// Whether its dnsmasq reads the servers file of the cluster.
     pub reads_servers: bool,
-    /// Whether its dnsmasq reads the file with the records; `None` from a receiver of version 0.6 or earlier.
-    pub reads_records: Option<bool>,
+    /// Whether its dnsmasq reads the file with the records.
+    pub reads_records: bool,
     /// Whether it has got such a file.
     pub has_records: bool,
     /// The first file of its settings that is not sent whole.
@@ -117,7 +117,7 @@ impl Reply {
         })
     }
 
-    /// Takes from the options the facts that the receiver of version 0.5 selects by itself.
+    /// Completes the facts that follow from the options.
     fn derive(&mut self) {
         let settings = &self.settings;
         if settings.is_on(Switch::LeasefileRo) {
@@ -153,13 +153,11 @@ impl Reply {
             }
             ("time", seconds) => self.time = seconds.parse().ok(),
             ("sum", _) => self.sums.extend(rest.get(..64).map(str::to_owned)),
-            ("domain", domain) => self.domain = printable(domain),
             ("unsaved", _) => self.is_unsaved = true,
             ("route", route) => self.routes.extend([route, "\n"]),
             ("lease", lease) => self.leases.extend([lease, "\n"]),
             ("reserves", _) => self.reserves = true,
             ("restart", _) => self.needs_restart = true,
-            ("own", line) => self.dhcp.extend([line, "\n"]),
             ("same", "") => self.is_same = true,
             ("set", line) => self.settings.extend(Settings::of_file(line)),
             ("own-hosts", sum) => self.own_hosts_sum = printable(sum),
@@ -169,7 +167,7 @@ impl Reply {
             ("entry", line) => self.entries.extend([line, "\n"]),
             ("version", printed) => self.version = dnsmasq::version(printed),
             ("servers", "") => self.reads_servers = true,
-            ("records", state) => self.reads_records = Some(state == "read"),
+            ("records", state) => self.reads_records = state == "read",
             ("has-records", "") => self.has_records = true,
             ("allows-edits", "") => self.allows_edits = true,
             ("file", fact) => self.listing.add_file(fact),

@@ -19,8 +19,7 @@ use crate::own_entries::OwnEntries;
 #[derive(PartialEq, Eq, Default)]
 pub(super) struct RouterSource {
     pub(super) source: Arc<Source>,
-    /// `None` if the receiver sends no hosts.
-    host_name: Option<String>,
+    host_name: String,
     has_unread_names: bool,
 }
 
@@ -33,7 +32,7 @@ impl RouterSource {
         let lists = lists(state, kind);
         let mut source = Source {
             own: Arc::new(OwnEntries::of_dnsmasq(&lists)),
-            gap: cut(state, may_lack_rules),
+            gap: cut(state),
             restored_at: hosts.restored_at.clone(),
             ..Source::default()
         };
@@ -57,31 +56,26 @@ impl RouterSource {
         }
     }
 
-    /// Compares the entries of the router at `address` with the cluster. `None` if the receiver sends no hosts.
-    pub(super) fn report(&self, address: IpAddr, view: &View) -> Option<RouterEntries> {
-        let host_name = self.host_name.clone()?;
+    /// Compares the entries of the router at `address` with the cluster.
+    pub(super) fn report(&self, address: IpAddr, view: &View) -> RouterEntries {
         let own = &self.source.own;
-        let of_router = own.machine_names(&host_name, address);
-        Some(RouterEntries {
+        let of_router = own.machine_names(&self.host_name, address);
+        RouterEntries {
             unmigrated_names: own.unshared(&of_router, view),
             has_unread_names: self.has_unread_names,
             entry_faults: own.faults(&of_router, view.visible()),
-            host_name,
-        })
+            host_name: self.host_name.clone(),
+        }
     }
 }
 
 /// Why the reply may lack entries of the files that the receiver has found.
-fn cut(state: &Reply, may_lack_rules: bool) -> Option<FollowFault> {
-    let hosts = &state.own_hosts;
-    if hosts.machine.is_none() || (may_lack_rules && !hosts.reports_gaps) {
-        return Some(Location::Receiver.incomplete(OUTDATED));
-    }
+fn cut(state: &Reply) -> Option<FollowFault> {
     if let Some(path) = &state.cut {
         let file = Location::File(path.into());
         return Some(file.incomplete("it is beyond the limits of the receiver"));
     }
-    if hosts.is_cut {
+    if state.own_hosts.is_cut {
         return Some(Location::Settings.incomplete("they are beyond the limits of the receiver"));
     }
     None
@@ -91,7 +85,7 @@ fn lists(state: &Reply, kind: RouterKind) -> Vec<EntryList> {
     let hosts = &state.own_hosts;
     // OpenWrt generates a host with its host name for each of its addresses.
     let (location, generated) = if kind == RouterKind::OpenWrt {
-        (Location::OpenWrtSettings, hosts.machine.as_deref())
+        (Location::OpenWrtSettings, Some(hosts.machine.as_str()))
     } else {
         (Location::Settings, None)
     };
@@ -126,8 +120,6 @@ fn lease_options(entries: &str) -> String {
     text
 }
 
-const OUTDATED: &str = "it is too old to send all entries; `router add` replaces it";
-
 /// The receiver leaves out further `address=` lines of a file.
 const RULES_MAX: usize = 256;
 
@@ -144,7 +136,7 @@ mod tests {
         RouterSource::of(&state, kind)
     }
 
-    async fn reported(facts: &str) -> Option<RouterEntries> {
+    async fn reported(facts: &str) -> RouterEntries {
         let view = View::new(&Projection::default(), None, Zones::new(Vec::new(), true));
         let source = converted(facts, RouterKind::Dnsmasq).await;
         source.report([10, 0, 0, 1].into(), &view)
@@ -155,7 +147,7 @@ mod tests {
         let facts = "named machine Hall\nnamed 10.0.0.1 hall\nnamed 10.0.0.7 TV\nnamed ff02::1 all\n\
             set expand-hosts\nset domain=lan\nset cname=film.lan,tv.lan\n\
             set address=/apps.lan/10.0.0.9\nset address=/ads.example/0.0.0.0\n";
-        let entries = reported(facts).await.unwrap();
+        let entries = reported(facts).await;
         let expected = ["*.apps.lan", "film.lan", "tv", "tv.lan"];
         assert_eq!(entries.unmigrated_names, expected);
         assert!(!entries.has_unread_names);
@@ -163,11 +155,10 @@ mod tests {
 
     #[tokio::test]
     async fn what_the_receiver_does_not_send_is_unknown() {
-        assert_eq!(reported("set host-record=tv.lan,10.0.0.7\n").await, None);
         let rules = "set address=/ads.example/\n".repeat(RULES_MAX);
         for cut in ["named cut\n", "cut /etc/dnsmasq.conf\n", &rules] {
             let entries = reported(&format!("named machine hall\n{cut}")).await;
-            assert!(entries.unwrap().has_unread_names, "{cut}");
+            assert!(entries.has_unread_names, "{cut}");
         }
     }
 

@@ -224,8 +224,7 @@ fn facts_of(state: &Reply) -> Option<DnsmasqFacts> {
     if state.cut.is_some() {
         return None;
     }
-    let reports_hosts = !state.own_hosts_sum.is_empty() && !state.has_unread_hosts;
-    let hosts = reports_hosts.then_some(state.short_hosts.as_str());
+    let hosts = (!state.has_unread_hosts).then_some(state.short_hosts.as_str());
     Some(DnsmasqFacts::new(&state.settings, &state.dhcp, hosts))
 }
 

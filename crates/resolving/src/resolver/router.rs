@@ -238,10 +238,6 @@ impl Comparer {
     fn not_copied(&self, router: &Router) -> (&'static str, String) {
         let add = add_command(router, None);
         match self.copied_records() {
-            CopiedRecords::Lacking(RecordsObstacle::OldReceiver) => (
-                "its receiver is that of an earlier version, which takes no wildcards and no other records",
-                format!("run `{add}`"),
-            ),
             CopiedRecords::Lacking(RecordsObstacle::OldDnsmasq) => (
                 "its dnsmasq is older than 2.86, and so gets no wildcards and no other records",
                 "upgrade it, or use hosts instead".to_owned(),

@@ -372,7 +372,6 @@ async fn a_failed_hook_runs_again_as_soon_as_the_resolver_is_back() {
                     coalesced: 0,
                 }),
                 has_succeeded_before: false,
-                is_outdated: false,
                 runs: 1,
                 failures: runs.into(),
             }]);

@@ -1,9 +1,7 @@
 //! The additions as the journal of the job keeps them: without the user's settings, and without what the node writes.
 
-use super::{Additions, block, links};
+use super::{Additions, block};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(in crate::resolver) struct SavedAdditions {
@@ -13,15 +11,10 @@ pub(in crate::resolver) struct SavedAdditions {
     unbound: Option<String>,
     has_servers_file: bool,
     has_unbound_include: bool,
-    links: BTreeMap<String, PathBuf>,
 }
 
 impl Additions {
     pub(in crate::resolver) fn saved(&self) -> SavedAdditions {
-        let links = self
-            .links
-            .iter()
-            .map(|(name, target)| ((*name).to_owned(), target.clone()));
         SavedAdditions {
             block: self.inside().to_owned(),
             drop_in: self.drop_in.clone(),
@@ -29,7 +22,6 @@ impl Additions {
             unbound: self.unbound.clone(),
             has_servers_file: self.servers.is_some(),
             has_unbound_include: self.has_unbound_include,
-            links: links.collect(),
         }
     }
 
@@ -53,7 +45,7 @@ impl Additions {
     }
 
     /// The saved additions, with the present configuration around their block.
-    pub(in crate::resolver) fn with_saved(&self, mut saved: SavedAdditions) -> Self {
+    pub(in crate::resolver) fn with_saved(&self, saved: SavedAdditions) -> Self {
         let mut config = self.config.clone();
         match block(&config) {
             Some((whole, _)) => config.replace_range(whole, &saved.block),
@@ -62,18 +54,27 @@ impl Additions {
         // A table of the user may name the servers file by now.
         let has_servers_file = saved.has_servers_file
             || self.servers.is_some() && config.contains(super::SERVERS_FILE);
-        let links = links::NAMES
-            .into_iter()
-            .filter_map(|name| Some((name, saved.links.remove(name)?)));
         Self {
             path: self.path.clone(),
             config,
-            links: links.collect(),
             drop_in: saved.drop_in,
             dnsmasq: saved.dnsmasq,
             unbound: saved.unbound,
             servers: has_servers_file.then(|| self.servers.clone().unwrap_or_default()),
             has_unbound_include: saved.has_unbound_include,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_journal_with_the_links_of_a_pi_hole_is_loaded() {
+        let journal = r#"{"block": "a", "drop_in": null, "dnsmasq": null, "unbound": null, "has_servers_file": true,
+            "has_unbound_include": false, "links": {"hosts": "/dev/null"}}"#;
+        let saved: SavedAdditions = serde_json::from_str(journal).unwrap();
+        assert!(saved.block == "a" && saved.has_servers_file);
     }
 }

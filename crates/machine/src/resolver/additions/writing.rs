@@ -1,8 +1,7 @@
 //! Writes the additions. A file exists before a line of a resolver names it, and until no line does.
 
 use super::{
-    Additions, DNSMASQ_FILE, DROP_IN, SERVERS_FILE, directories, in_container, links, names,
-    unbound,
+    Additions, DNSMASQ_FILE, DROP_IN, SERVERS_FILE, directories, in_container, names, unbound,
 };
 use crate::resolver::Kind;
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
@@ -89,9 +88,6 @@ impl Additions {
         for (store, edit) in edits.iter().filter(|(_, edit)| !edit.added.is_empty()) {
             changed.edit_lines(store, edit)?;
         }
-        if !self.has_links() {
-            links::write(&self.links)?;
-        }
         Ok(changed)
     }
 
@@ -111,9 +107,6 @@ impl Additions {
                 let jailed = Kind::all().filter(|kind| kind.adapter().is_jailed() && kind.runs());
                 changed.note(jailed, true);
             }
-        }
-        if self.has_links() {
-            links::write(&self.links)?;
         }
 
         self.write_unbound(old, changed)?;

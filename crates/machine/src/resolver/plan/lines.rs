@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::resolver::additions::{HOSTS_FILE, UsualFiles};
-use crate::resolver::editors::pihole::{file::INCLUDE, links};
+use crate::resolver::editors::pihole::file::INCLUDE;
 use crate::resolver::line_store::{LineStore, RESTART_COMMENT};
 use crate::resolver::settings::PIHOLE_FILES;
 use crate::resolver::step::Step;
@@ -73,12 +73,8 @@ impl Planner<'_> {
         }
 
         let files = self.facts.planned_files();
-        let mut earlier = lines_of_version_0_7().zip([
-            files.hosts,
-            files.leases,
-            files.servers,
-            files.reservations,
-        ]);
+        let mut earlier =
+            unconverted_lines().zip([files.hosts, files.leases, files.servers, files.reservations]);
         if self.is_removed(&path_line(option, file))
             || earlier.any(|(old, target)| target.as_deref() == Some(file) && self.is_removed(&old))
         {
@@ -109,7 +105,7 @@ impl Planner<'_> {
 
         // These are ours even without a record: a sync tool has copied them from another node.
         let usual = UsualFiles::of(false);
-        let known = lines_of_version_0_7().chain([
+        let known = unconverted_lines().chain([
             format!("servers-file={}", usual.servers),
             format!("addn-hosts={}", usual.leases),
             format!("dhcp-hostsfile={}", usual.reservations),
@@ -123,9 +119,6 @@ impl Planner<'_> {
             if !self.is_removed(&line) {
                 self.step(Step::RemoveLine { setting, line });
             }
-        }
-        if additions.has_links() {
-            self.step(Step::RemoveLinks);
         }
 
         ours.retain(|line| !FILE_OPTIONS.iter().any(|option| line.starts_with(option)));
@@ -147,12 +140,13 @@ impl Planner<'_> {
     }
 }
 
-/// The options for the files in [`links::NAMES`].
+/// The options for the files of the node.
 const FILE_OPTIONS: [&str; 4] = ["addn-hosts", "addn-hosts", "servers-file", "dhcp-hostsfile"];
 
-/// The lines for those files that version 0.7 wrote into `misc.dnsmasq_lines`.
-fn lines_of_version_0_7() -> impl Iterator<Item = String> {
-    let files = FILE_OPTIONS.into_iter().zip(links::NAMES);
+/// The lines for those files in `misc.dnsmasq_lines` of a Pi-hole that is not converted (ADR 77). It works with them.
+fn unconverted_lines() -> impl Iterator<Item = String> {
+    let names = ["hosts", "leases", "servers", "reservations"];
+    let files = FILE_OPTIONS.into_iter().zip(names);
     files.map(|(option, name)| format!("{option}={PIHOLE_FILES}/{name}"))
 }
 

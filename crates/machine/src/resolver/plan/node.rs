@@ -8,9 +8,7 @@ use crate::toml_text::quoted;
 use dnsmasq::SYSTEM_HOSTS;
 use findings::connection::ConnectObstacle;
 use publish::hooks::Event;
-use publish::hooks::reload::{self, Signalled};
 use publish::own_name;
-use std::mem;
 use std::path::Path;
 
 /// The lines of a unit that let its hooks send signals.
@@ -203,47 +201,27 @@ impl Planner<'_> {
         });
     }
 
-    /// The hook that makes dnsmasq read its files, and the permission for its signal. Replaces outdated hooks.
+    /// The hook that makes dnsmasq read its files, and the permission for its signal.
     pub(super) fn reload_hook(&mut self) {
-        let facts = self.facts;
-        let dnsmasq = self.target.kind.profile().dnsmasq;
-        let command = dnsmasq.map_or_else(
-            || reload::DNSMASQ.command(),
-            |dnsmasq| (dnsmasq.hook_command)(),
-        );
+        let Some(dnsmasq) = self.target.kind.profile().dnsmasq else {
+            return;
+        };
+        let name = dnsmasq.hook;
+        let has_hook = self.facts.node.config.hooks.iter().any(|hook| {
+            let line = hook.line().unwrap_or_default();
+            let has_sign = dnsmasq.hook_signs.iter().any(|sign| line.contains(sign));
+            hook.event == Event::Success && (hook.name == name || has_sign)
+        });
 
         // The `[container]` table has a hook of its own.
-        let mut is_reloaded = self.target.container_table().is_some();
-        let mut sends_signals = dnsmasq.is_some();
-        for hook in &facts.node.config.hooks {
-            let mut line = hook.line().unwrap_or_default().to_owned();
-            if reload::is_outdated(&line) {
-                let new =
-                    reload::signalled_blindly(&line).map_or(command.clone(), Signalled::command);
-                let old = mem::replace(&mut line, new.clone());
-                self.step(Step::ReplaceHook { old, new });
-                sends_signals = true;
-            }
-            if let Some(dnsmasq) = dnsmasq
-                && hook.event == Event::Success
-            {
-                is_reloaded |= hook.name == dnsmasq.hook
-                    || dnsmasq.hook_signs.iter().any(|sign| line.contains(sign));
-            }
-        }
-
-        if let Some(dnsmasq) = dnsmasq
-            && !is_reloaded
-        {
-            let name = dnsmasq.hook;
+        if !has_hook && self.target.container_table().is_none() {
+            let command = (dnsmasq.hook_command)();
             self.step(Step::Table {
                 text: format!("[[hooks.on_success]]\nname = \"{name}\"\ncommand = {command}\ntimeout = \"10s\"\n"),
                 what: format!("the hook {name}, which runs after each change"),
             });
         }
-        if sends_signals {
-            self.permit_signals();
-        }
+        self.permit_signals();
     }
 
     fn permit_signals(&mut self) {

@@ -111,11 +111,6 @@ impl<'a> Planner<'a> {
                 format!("lets the service write {SERVERS_FILE}"),
             );
         }
-        let park = Vec::from_iter(facts.system.missing_park_line.clone());
-        self.unit_lines(
-            park,
-            "keeps dnsmasq from waiting for a node that was killed",
-        );
 
         let is_read = self
             .settings

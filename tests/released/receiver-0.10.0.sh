@@ -9,6 +9,8 @@
 #   reservations SIZE SHA256 LINEAGE REVISION
 #   servers SIZE SHA256 LINEAGE REVISION
 #   records SIZE SHA256 LINEAGE REVISION  replaces the records, and restarts dnsmasq; also replies `later` or `rejected WHY`
+#   entries                             with the owner's consent: the lines of the router's own files, and their SHA256
+#   disable SIZE SHA256 LINEAGE REVISION LISTED FILE:LINE,...  as `records`, and disables those lines; also replies `waits CAUSE`
 #   remove
 #
 # A node sends `look` every 3 s, and a small router starts a process slowly. So that request uses the shell's own commands.
@@ -21,7 +23,10 @@ id='' kind='' dir='' records=''
 # shellcheck source=/dev/null
 [ "${1:-}" = options ] || . $home/settings
 hosts=$dir/router-hosts-copy names=$dir/router-hosts-copy-leases first_id=$id
-reserved=$home/reservations/router-hosts servers=$home/servers
+reserved=$home/reservations/router-hosts servers=$home/servers disabling=$run/disabling
+previous=${records%/*}/.router-hosts-previous
+# Each backup of OpenWrt has this file, and only a restore or a firmware upgrade writes it again.
+host_key=/etc/dropbear/dropbear_ed25519_host_key
 # dnsmasq ignores a file whose name begins with a dot.
 new=$dir/.router-hosts-$$
 # What this session knows: the settings, their paths and that of the leases, their last listing, and whether flash has the hosts.
@@ -31,6 +36,8 @@ is_installed() {
     # shellcheck source=/dev/null
     [ -e $home/settings ] && . $home/settings && [ "$id" = "$first_id" ]
 }
+
+allows_edits() { [ -e $home/allow-edits ]; }
 
 # The service script and the jail of dnsmasq have its name, too.
 dnsmasq_pids() { for pid in $(pidof dnsmasq); do ! readlink "/proc/$pid/exe" | grep -q /dnsmasq || echo "$pid"; done; }
@@ -91,6 +98,9 @@ save() {
     ! differs $run/records records || copy $run/records $home/records || touch $run/unsaved
 }
 
+# load_saved NAME_IN_FLASH FILE
+load_saved() { { sh $home/setup without-own "$home/$1" </dev/null >"$new" || cp "$home/$1" "$new"; } && mv "$new" "$2"; }
+
 free_kib() { df -k "$1" | awk 'END { print $(NF - 2) }'; }
 
 # fits MEDIUM FREE_KIB DIVISOR OLD_FILE: a file may take this share of what is free, or the room of the old one.
@@ -143,14 +153,23 @@ has_other_directives() {
     [ "$(tr -c '\n -~' '?' <"$new" | awk 'length($0) <= 1000' | grep -E "^($form)\$" | sha256sum)" != "$sum  -" ]
 }
 
-# Identifies the offered records together with the router's own settings.
-attempt() { echo "$sum $settings" | sha256sum | cut -c-64; }
+# Identifies the offered records and the chosen entries together with the router's own settings.
+attempt() { echo "$sum $listed $chosen $settings" | sha256sum | cut -c-64; }
 
-# reject WHY: the same attempt is not made again until `router add` or a reboot.
+# reject WHY: the same attempt is not made again until `router add` or a reboot. That does not hold if the user has edited
+# the settings meanwhile, which may be the cause.
 reject() {
     why=$(echo "$1" | sed -n '$p')
-    echo "$(attempt) $why" >$run/rejected
+    failed=$(attempt)
+    read_settings
+    [ "$(attempt)" != "$failed" ] || echo "$failed $why" >"$run/rejected-$request"
     echo "rejected $why"
+}
+
+# Replies if this attempt has failed before.
+is_rejected() {
+    [ -e "$run/rejected-$request" ] && read -r rejected why <"$run/rejected-$request" && [ "$rejected" = "$(attempt)" ] &&
+        echo "rejected $why"
 }
 
 # Whether the last restart has begun within 10 s. The clock has whole seconds.
@@ -158,6 +177,11 @@ has_restarted() { set_now && [ -e $run/restarted ] && read -r restarted <$run/re
 
 # A migration or removal has this directory while it restarts dnsmasq. Of two restarts at a time, one would fail.
 is_user_restarting() { [ -d $run/restarting ]; }
+
+is_busy() { is_user_restarting || [ -d $disabling ] || [ -e $run/taking ]; }
+
+# Whether dnsmasq has failed to start because the user has typed an alias that the records have.
+is_stopped_by_alias() { [ -z "$(dnsmasq_pids)" ] && sh $home/setup test </dev/null | grep -q 'duplicate CNAME'; }
 
 # After a minute, the directory has lost its owner.
 expire_user_restart() {
@@ -172,29 +196,33 @@ offer_records() {
     if [ -z "$settings" ] || ! is_before $run/read-$$ $watched; then read_settings; fi
     if [ -z "$records" ]; then
         echo 'failed request'
-    elif [ -e $run/rejected ] && read -r rejected why <$run/rejected && [ "$rejected" = "$(attempt)" ]; then
-        echo "rejected $why"
-    elif has_restarted || is_user_restarting; then
+    elif is_rejected; then
+        return
+    elif is_busy || { has_restarted && ! is_stopped_by_alias; }; then
         echo later
     else
+        # Also records that cause no restart change the time of the directory, so the start is noted before.
+        # shellcheck disable=SC2086 # a list of paths
+        (set -f && is_unread "$pid_file" $sources)
         receive "$records"
     fi
 }
 
 restore_records() { mv "$previous" "$records"; }
 
-# Restarts dnsmasq with the new records, or else keeps the previous ones. A dnsmasq that was stopped stays so.
+# Restarts dnsmasq with the new records, or else keeps the previous ones. A dnsmasq that the user has stopped stays so.
 take_records() {
     if [ -e "$records" ] && [ "$(sha256sum <"$records")" = "$sum  -" ]; then echo ok && return; fi
-    if has_restarted; then echo later && return; fi
+    must_start=''
+    ! is_stopped_by_alias || must_start=1
+    if has_restarted && [ -z "$must_start" ]; then echo later && return; fi
     fault=$(dnsmasq --test -C "$new" 2>&1) || { reject "$fault"; return; }
 
-    previous=${records%/*}/.router-hosts-previous
-    if ! { echo "$now" >$run/restarted && { [ ! -e "$records" ] || cat "$records"; } >"$previous"; }; then
+    if ! { echo "$now" >$run/restarted && echo $$ >$run/taking && start_guard && { [ ! -e "$records" ] || cat "$records"; } >"$previous"; }; then
         echo 'failed write'
     elif is_user_restarting || ! is_installed; then
         # A migration or removal that begins its restart after this test waits until $previous is gone.
-        rm -f "$previous" $run/restarted
+        rm -f "$previous" $run/restarted $run/taking
         echo later
         return
     elif ! put "$records"; then
@@ -202,24 +230,69 @@ take_records() {
     elif ! fault=$(sh $home/setup test </dev/null); then
         restore_records
         reject "$fault"
-    elif [ -n "$(dnsmasq_pids)" ] && ! restart; then
+    elif [ -n "$must_start$(dnsmasq_pids)" ] && ! restart; then
         restore_records
         if restart; then fault='it has not started with the new ones'; else fault='it has not started again, so DNS and DHCP are down'; fi
         reject "$fault; see its log"
     else
-        [ "$kind" != openwrt ] || copy "$records" $run/records || touch $run/unsaved
         # The first records after `router add` or a boot do not wait: the hosts have just used the write of this hour.
-        [ -e $run/recorded ] || ! differs $run/records records || copy $run/records $home/records || touch $run/unsaved
-        echo "$lineage $revision" >$run/recorded
-        echo "$now" >$run/changed
-        echo $$ "$now" >$run/writer
+        if [ -e $run/recorded ]; then keep_records; else keep_records at-once; fi
         echo ok
     fi
-    rm -f "$previous"
-    # Our own files have made the directory newer than dnsmasq, which is no sign of unread settings.
-    # shellcheck disable=SC2086,SC3013 # a list of paths; ash and dash have -nt
-    [ ! -e "$pid_file" ] || [ $run/restarted -nt "$pid_file" ] || (set -f && start_of $sources >$run/start)
+    rm -f "$previous" $run/taking
+    note_start
 }
+
+# is_running PID_FILE
+is_running() { grep -qs '^State:.[^Z]' "/proc/$(cat "$1")/status"; }
+
+is_changing() { is_running $run/taking || is_running $disabling/owner; } 2>/dev/null
+
+# Starts the process that ends a change of a killed session, so that dnsmasq runs also without a node. It has another name
+# than the receiver, and a session of its own where BusyBox has `setsid`.
+start_guard() {
+    $(command -v setsid) sh $home/receiver guard &
+    echo $! >$run/guard
+} </dev/null >/dev/null 2>&1
+
+# Only the newest guard acts.
+guard() {
+    trap '' HUP INT TERM
+    while sleep 1 && is_changing; do :; done
+    [ "$(cat $run/guard)" = $$ ] && is_installed || return
+    # The request of the killed session is unknown.
+    request=guard sum='' revision='' listed='' chosen=''
+    [ ! -e $run/taking ] || resume_restart
+    [ ! -d $disabling ] || resume_disabling
+}
+
+# A session that was killed in take_records may have stopped dnsmasq, or not have restarted it.
+resume_restart() {
+    read_settings
+    set_now
+    echo "$now" >$run/restarted
+    if sh $home/setup test && restart; then
+        keep_records
+    elif [ -e "$previous" ]; then
+        restore_records && sh $home/setup test && restart
+    fi
+    rm -f "$previous" $run/taking
+    note_start
+}
+
+# keep_records [at-once]: notes records that have worked, for the next write to flash.
+keep_records() {
+    [ "$kind" != openwrt ] || copy "$records" $run/records || touch $run/unsaved
+    [ $# = 0 ] || ! differs $run/records records || copy $run/records $home/records || touch $run/unsaved
+    set_now
+    [ -z "$revision" ] || echo "$lineage $revision" >$run/recorded
+    echo "$now" >$run/changed
+    echo $$ "$now" >$run/writer
+}
+
+# Our own files have made the directory newer than dnsmasq, which is no sign of unread settings.
+# shellcheck disable=SC2086,SC3013 # a list of paths; ash and dash have -nt
+note_start() { [ ! -e "$pid_file" ] || [ $run/restarted -nt "$pid_file" ] || (set -f && start_of $sources >$run/start); }
 
 # The jail of dnsmasq has the inode of the servers file.
 put() { if [ "$1" = $servers ]; then cat "$new" >"$1"; else { [ "$medium" = memory ] || sync "$new" 2>/dev/null; } && mv "$new" "$1"; fi; }
@@ -249,6 +322,8 @@ receive() {
         echo 'failed lines'
     elif is_older "$1"; then
         echo older
+    elif [ "$request" = disable ]; then
+        take_disabling
     elif [ "$1" = "$records" ]; then
         take_records
     elif put "$1"; then
@@ -354,7 +429,7 @@ read_settings() {
     done
     own=$(paths 'dhcp-hostsfile|dhcp-hostsdir'; ! options | grep -q ^read-ethers || echo /etc/ethers)
     entries=$(texts entry $own)
-    watched="$main $pid_file /var/run/dnsmasq /etc/config/dhcp /etc/radvd.conf"
+    watched="$main $pid_file /var/run/dnsmasq /etc/config/dhcp /etc/radvd.conf $home/allow-edits ${host_key%/*}"
     # Of the directories, only OpenWrt's file with the user's entries counts: other files there change with each lease.
     own_hosts='' hosts_paths=$(paths 'addn-hosts|hostsdir')
     for path in /etc/hosts "/tmp/hosts/dhcp.${instance:-}" $(paths addn-hosts); do
@@ -387,6 +462,19 @@ is_unread() {
     return 1
 }
 
+# written_at FILE: a restore keeps the time of the last edit, but not this one. OpenWrt has no `stat`.
+# shellcheck disable=SC2012 # the path has no spaces
+written_at() { TZ=UTC0 ls -lLnc --full-time "$1" 2>/dev/null | awk '{ print $6 "T" $7 }'; }
+
+# Whether a backup was restored after dnsmasq's last reload. Only times of one boot can be compared.
+# shellcheck disable=SC3012 # ash and dash compare texts
+is_restore_unread() {
+    [ "$kind" = openwrt ] || return
+    restored=$(written_at $host_key)
+    [ -s $run/restored ] || echo "$restored" >$run/restored
+    [ "$restored" != "$(cat $run/restored)" ] && [ "$restored" \> "$(written_at "$main")" ]
+}
+
 # What dnsmasq does with our files, and whether it needs a restart.
 # shellcheck disable=SC2086 # a list of paths
 flags() (
@@ -398,7 +486,8 @@ flags() (
         case ${path%%,*} in "$records" | "${records%/*}" | "${records%/*}/") state='read' ;; esac
     done
     echo records $state
-    ! is_unread "$pid_file" $sources || echo restart
+    if is_restore_unread || is_unread "$pid_file" $sources; then echo restart; fi
+    ! allows_edits || echo allows-edits
 )
 
 # Changes when the user edits a hosts file, and again when dnsmasq has restarted with that file.
@@ -447,13 +536,18 @@ short_hosts() {
     echo short-hosts cut
 }
 
+# The user's hosts files that dnsmasq reads.
+loaded_hosts() {
+    for file in $own_hosts $more_hosts; do
+        if [ "$file" != /etc/hosts ] || ! options | grep -qx no-hosts; then echo "$file"; fi
+    done
+}
+
 # The router's own name, and all names in the user's hosts files that are not blocked. The node reports those that the cluster lacks.
 named() {
     read -r machine </proc/sys/kernel/hostname && echo "named machine $machine"
-    set --
-    for file in $own_hosts $more_hosts; do
-        if [ "$file" != /etc/hosts ] || ! options | grep -qx no-hosts; then set -- "$@" "$file"; fi
-    done
+    # shellcheck disable=SC2046 # a list of paths
+    set -- $(loaded_hosts)
     awk '
         FNR == 1 { size = 0 }
         (size += length($0) + 1) > 262144 { exit 1 }
@@ -540,6 +634,7 @@ look() {
             named
             missing
             dhcp_pool
+            [ "$kind" != openwrt ] || echo "named restored $(written_at $host_key)"
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )
@@ -576,18 +671,24 @@ mkdir -p $run "$dir"
 trap 'rm -f "$new" $run/seen-$$ $run/read-$$' EXIT
 case ${1:-} in
 boot)
-    [ -z "$records" ] || [ -e "$records" ] || [ ! -e $home/records ] || { mkdir -p "${records%/*}" && copy $home/records "$records"; }
-    [ -e "$hosts" ] || [ ! -e $home/hosts ] || { cp $home/hosts "$new" && mv "$new" "$hosts" && reload; }
+    sh $home/setup guard
+    [ -z "$records" ] || [ -e "$records" ] || [ ! -e $home/records ] || { mkdir -p "${records%/*}" && load_saved records "$records"; }
+    [ -e "$hosts" ] || [ ! -e $home/hosts ] || { load_saved hosts "$hosts" && reload; }
     exit
     ;;
 shutdown) rm -f $run/next-save && save; exit ;;
 esac
+# shellcheck source=/dev/null
+. $home/disable
+if [ "${1:-}" = guard ]; then guard; exit; fi
 trap '' PIPE
 # The login shell may have printed a line without its end.
 printf '\nok\n'
-while read -r request size sum lineage revision && is_installed; do
+while read -r request size sum lineage revision listed chosen && is_installed; do
     stay_writer
     expire_user_restart
+    # A kill may have ended the guard, too.
+    if [ -e $run/taking ] || [ -d $disabling ]; then is_running $run/guard 2>/dev/null || start_guard; fi
     [ "$request" = look ] || is_saved=''
     case $request in
     look) look ;;
@@ -597,6 +698,8 @@ while read -r request size sum lineage revision && is_installed; do
     reservations) if [ -d ${reserved%/*} ]; then receive $reserved; else echo 'failed request'; fi ;;
     servers) if [ -e $servers ]; then receive $servers; else echo 'failed request'; fi ;;
     records) offer_records ;;
+    entries) send_entries ;;
+    disable) offer_disabling ;;
     remove) if why=$(sh $home/setup remove </dev/null); then echo ok; else echo "failed removal${why:+:${why#error:}}"; fi; exit ;;
     *) echo 'failed request' ;;
     esac
