@@ -261,7 +261,8 @@ fn with_a_dns_key() -> Home {
     let mut home = installed(create, |_| Value::Null);
     let client = home.client.clone();
     let key = move || client.line("dns key show scripts.lan").json();
-    let (first, running) = (key(), home.state);
+    let first = key();
+    let running = home.state;
     home.state = Box::new(move || json!([running(), key() == first]));
     home
 }

@@ -2,7 +2,16 @@
 
 import unittest
 
-from jobs import Release, differences, judge, normalized, places, upgrade_steps, upgraded, without_news
+from jobs import (
+    Release,
+    differences,
+    judge,
+    normalized,
+    places,
+    upgrade_steps,
+    upgraded,
+    without_news,
+)
 
 SILENT = {"code": "NODE_SILENT", "degrades": True}
 HEALTHY = {"verdict": "healthy"}
