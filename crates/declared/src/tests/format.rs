@@ -145,7 +145,7 @@ fn an_export_equals_the_cluster_and_leaves_out_the_names_of_other_writers() {
 
 #[test]
 fn an_export_escapes_the_characters_that_yaml_forbids() {
-    let mut cluster = Cluster::with("{owner: office, hosts: {}}");
+    let mut cluster = Cluster::new();
     let host = HostFields {
         comment: hosts::Comment::parse_optional("a \u{fffe} \u{ffff} b").unwrap(),
         ..row("nas.lan A 10.0.0.7")
