@@ -91,7 +91,10 @@ fn with_edited_entries() -> Machine {
     let machine = moving_in::with_dnsmasq(
         "local=/lan/ host-record=nas.lan,10.0.0.8 host-record=pc.lan,10.0.0.5 host-record=old.lan,10.0.0.4 host-record=own.lan,10.0.0.3",
     );
-    machine.run(&format!("{INIT} --connect"));
+    // A node with its data in memory is not healthy.
+    machine.run(&format!(
+        "mount --bind /run/disk /var/lib; {INIT} --connect"
+    ));
     machine.until("router-hosts host get nas.lan -f json | grep resolver:movable");
     machine.run("router-hosts host update nas.lan --ip 10.0.0.28 --move");
     machine.until("grep '^#.*nas.lan' /etc/dnsmasq.conf");
