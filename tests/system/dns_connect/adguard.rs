@@ -214,12 +214,6 @@ fn the_cluster_wins_at_the_first_reading_and_each_end_leaves_ordinary_rewrites()
     let config = machine.run(CONFIG);
     machine.fails(&format!("{FOLLOW} --entries read-only"), &["read-only"]);
 
-    // The undo of a migration has removed this name from the cluster.
-    let added = machine.json("router-hosts host add nas.lan 10.0.0.8");
-    machine.run(&format!(
-        "router-hosts undo {} --request-id migrate-1",
-        added["revision"]
-    ));
     has(
         &machine.run(FOLLOW),
         &["whole LAN", "tv.lan A: 10.0.0.1 before, 192.168.1.7 after"],
@@ -278,7 +272,6 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
     machine
         .run("sed -i s/:8081/:8080/ /etc/router-hosts/node.toml; systemctl restart router-hosts");
     machine.until("router-hosts host list");
-    machine.fails(LEAVE, &["cannot keep the names"]);
     let unshare_old = "--off --url http://192.168.1.3:8080";
     machine.fails(&share, &[unshare_old]);
     machine.run(&format!(

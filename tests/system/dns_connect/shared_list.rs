@@ -147,7 +147,7 @@ fn the_cluster_wins_over_a_backup_that_is_restored_before_the_sharing() {
 
     machine.run(SHARE);
     answers(&machine, "nas.lan", "10.0.0.22");
-    answers(&machine, "files.lan", "10.0.0.22");
+    answers(&machine, "files.lan", "10.0.0.22 nas.lan.");
 }
 
 #[test]

@@ -33,5 +33,5 @@ fn ten_thousand_entries_are_followed_and_one_more_is_reported() {
     a.run(
         "printf 'host-record=%s.lan,10.3.0.1\n' one two >>/etc/dnsmasq.d/home.conf; systemctl restart dnsmasq",
     );
-    until_problem(&a, "FOLLOW_", "more than 10000 entries");
+    until_problem(&a, "FOLLOW_INCOMPLETE", "more than 10000 entries");
 }

@@ -20,7 +20,7 @@ pub(crate) enum Dns {
         /// Follow this router with a copy, instead of this machine's resolver
         #[arg(long, value_name = "NAME")]
         router: Option<String>,
-        /// Share the DNS rewrites of the AdGuard Home with this web interface
+        /// Share the DNS rewrites of the AdGuard Home at this URL
         #[arg(long, conflicts_with = "router")]
         url: Option<String>,
         /// A file with the line USER:PASSWORD for AdGuard Home
