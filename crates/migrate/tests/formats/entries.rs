@@ -378,7 +378,7 @@ fn kept_names_become_sections_of_openwrt_once() {
     let edited = text.replace("option relay 'tv.lan'", "option relay 'nas.lan'");
     assert_eq!(
         migrate::entries::without_uci_entries(&edited, &added),
-        "config dnsmasq\n\nconfig mxhost\n\toption domain 'lan'\n\toption relay 'nas.lan'\n\toption pref '5'\n"
+        "config dnsmasq\nconfig mxhost\n\toption domain 'lan'\n\toption relay 'nas.lan'\n\toption pref '5'\n"
     );
 }
 
