@@ -19,40 +19,42 @@ uses_not() {
 
 for other in hosts-formats identity raft-store proto node client testbed router-hosts tokio; do uses_not hosts "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not hosts-formats "$other"; done
-for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not migrate "$other"; done
+for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not importers "$other"; done
+uses_not entries importers
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not dns "$other"; done
-for other in migrate proto client tokio; do uses_not resolver-export "$other"; done
-for other in migrate proto client tokio; do uses_not declared "$other"; done
+for other in entries proto client tokio; do uses_not resolver-export "$other"; done
+for other in entries proto client tokio; do uses_not declared "$other"; done
 for other in proto publish tokio; do uses_not following "$other"; done
 for other in dns leases findings tokio; do uses_not dnsmasq "$other"; done
-for other in hosts migrate tokio; do uses_not pihole "$other"; done
+for other in hosts entries tokio; do uses_not pihole "$other"; done
 for other in hosts tokio; do uses_not adguard "$other"; done
 for other in adguard pihole proto tokio; do uses_not shared-list "$other"; done
-for other in hosts dnsmasq migrate pihole; do uses_not dns-compare "$other"; done # it judges what they read
+for other in hosts dnsmasq entries pihole; do uses_not dns-compare "$other"; done # it judges what they read
 for other in hosts tokio; do uses_not http-reply "$other"; done
 for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done
 for other in identity raft-store cluster monitoring reports client; do uses_not diagnosis "$other"; done
 for other in cluster monitoring node-config reports client; do uses_not vip "$other"; done
-for other in migrate dns identity raft-store proto node client testbed router-hosts tokio; do uses_not leases "$other"; done
+for other in entries dns identity raft-store proto node client testbed router-hosts tokio; do uses_not leases "$other"; done
 for other in raft-store proto node client testbed router-hosts tokio; do uses_not identity "$other" --all-features; done
 for other in identity proto publish cluster node client testbed router-hosts tonic; do uses_not raft-store "$other"; done
 for other in identity raft-store node client testbed router-hosts openraft sled; do uses_not proto "$other"; done
 for other in hosts identity raft-store proto publish cluster node client openraft tokio; do uses_not third-vote "$other"; done
 for other in proto cluster node client testbed router-hosts tonic; do uses_not publish "$other"; done
-for other in migrate publish monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
-for other in migrate membership node client testbed router-hosts; do uses_not monitoring "$other"; done
-for other in migrate monitoring membership probes resolving vip node client; do uses_not node-config "$other"; done
-for other in migrate probes resolving node client; do uses_not membership "$other"; done
-for other in migrate membership resolving node client; do uses_not probes "$other"; done
+for other in entries publish monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
+for other in entries membership node client testbed router-hosts; do uses_not monitoring "$other"; done
+for other in entries monitoring membership probes resolving vip node client; do uses_not node-config "$other"; done
+for other in entries probes resolving node client; do uses_not membership "$other"; done
+for other in entries membership resolving node client; do uses_not probes "$other"; done
 for other in probes node client; do uses_not resolving "$other"; done
 for other in client testbed router-hosts; do uses_not node "$other"; done
-uses_not node migrate --depth 1 # only `resolving` may bring it
+uses_not node entries --depth 1 # only `resolving` may bring it
+uses_not node importers # without its feature `web`
 for other in web reports; do uses_not node "$other"; done # without its feature `web`
 for other in machine testbed router-hosts; do uses_not node "$other" --features web; done
 for other in raft-store cluster monitoring node machine testbed router-hosts; do uses_not web "$other"; done
 for other in identity raft-store cluster node client clap indicatif terminal_size; do uses_not reports "$other"; done
 for other in cluster node-config client machine clap indicatif; do uses_not resolver-control "$other"; done
-for other in proto migrate; do uses_not resolver-control "$other" --depth 1; done # only `reports` may bring them
+for other in proto entries importers; do uses_not resolver-control "$other" --depth 1; done # only `reports` may bring them
 for other in raft-store monitoring node web testbed router-hosts openraft sled; do uses_not client "$other"; done
 for other in raft-store node router-hosts openraft sled; do uses_not testbed "$other" --all-features; done
 for other in node probes web testbed router-hosts; do uses_not machine "$other"; done

@@ -107,8 +107,8 @@ impl<'a> Row<'a> {
 /// The hosts of a sample as a hosts file, and all their names.
 fn imported(sample: &str) -> (String, Vec<String>) {
     let file = fs::read(samples().join(sample)).unwrap();
-    let program = migrate::detect(&file).expect(sample);
-    let hosts = migrate::read(program, &file).unwrap().hosts;
+    let program = importers::detect(&file).expect(sample);
+    let hosts = importers::read(program, &file).unwrap().hosts;
     let mut text = String::new();
     let mut all = Vec::new();
     for row in &hosts {

@@ -107,7 +107,7 @@ pub(crate) fn run(
                     host::import::merge::run(&arguments.import, base, client, output).await
                 }
                 None => {
-                    host::import::run(arguments.import, migrate::Take::All, client, output).await
+                    host::import::run(arguments.import, importers::Take::All, client, output).await
                 }
             }
         }),

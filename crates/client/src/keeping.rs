@@ -11,12 +11,12 @@ use crate::Observer;
 use crate::export::{Names, note_losses};
 use dns::ShortNames;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
-use following::keys;
-use hosts::{FollowedEntries, HostFields, Owner, ResolverEntries, Tags, WaitingEdits};
-use migrate::entries::{
+use entries::{
     self, Cluster, EntryGroups, SettingsFile, UCI_FILE, Unreadable, move_directives_to_uci,
     move_hosts_to_uci, own_rows,
 };
+use following::keys;
+use hosts::{FollowedEntries, HostFields, Owner, ResolverEntries, Tags, WaitingEdits};
 use reports::failure::{Failure, reasons};
 use resolver_control::{Edit, Target};
 use resolver_export::kept::{self, DnsmasqNames};

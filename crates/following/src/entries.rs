@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dnsmasq::{Key, SYSTEM_HOSTS, Settings};
+use entries::{Syntax, Unreadable, loopback_entries, own_rows};
 use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::{HostFields, RecordType, Tags};
-use migrate::entries::{Syntax, Unreadable, loopback_entries, own_rows};
 
 mod list;
 

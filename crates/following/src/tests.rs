@@ -5,12 +5,12 @@ mod histories;
 mod last_edit;
 mod last_edit_histories;
 
+use entries::{SettingsFile, Syntax};
 use findings::faults::following::SkipReason;
 use hosts::{
     Actor, Address, Command, Decision, HostEdit, HostFields, HostPatch, Hostname, Owner,
     Projection, Rejection, RequestId, Revision, Stamp, Timestamp, decide,
 };
-use migrate::entries::{SettingsFile, Syntax};
 
 use crate::Occasion::{Reading, Replacement, Request};
 use crate::{Consent, Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};

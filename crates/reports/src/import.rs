@@ -20,7 +20,7 @@ use crate::table::{record, records};
 use crate::{Page, Report, escape_controls};
 use hosts::{Difference, Host, WarningCode, counted};
 use hosts_formats::{WarningKind, editor_text};
-use migrate::{Content, ReservationCounts};
+use importers::{Content, ReservationCounts};
 use proto::convert::InvalidMessage;
 use proto::v1;
 use serde::{Serialize, Serializer};

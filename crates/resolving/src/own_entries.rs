@@ -14,10 +14,10 @@ use dns::compare::Compared;
 use dns::own_lines::{Claim, OwnLine, expansion, lines_of_dnsmasq, of_hosts_line};
 use dnsmasq::fallback::address_of;
 use dnsmasq::{Directive, HostEntry, Key, Settings, Target, Value};
+use entries::{Syntax, unread_sources};
 use findings::faults::following::{FollowFault, RepeatedEntry, SkippedEntry};
 use following::{EntryList, Location};
 use hosts::{Address, Data, Home, Host, Hostname, Names, Projection, RecordName, RecordType};
-use migrate::entries::{Syntax, unread_sources};
 use proto::cluster::Fault;
 
 /// The first entries of one resolver, without those that block a name or have a loopback address.

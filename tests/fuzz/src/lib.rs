@@ -39,7 +39,7 @@ pub mod vrrp;
 pub mod wire_messages;
 
 use files::migrate::read_as;
-use migrate::Program;
+use importers::Program;
 
 /// A fuzz target.
 #[derive(Copy, Clone, Debug)]

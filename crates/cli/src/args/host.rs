@@ -10,7 +10,7 @@ use hosts::{
     Address, Comment, Hostname, InvalidText, Lifetime, RecordName, RequestId, Revision, Tag, Ttl,
 };
 use hosts_formats::FileFormat;
-use migrate::{ImportFormat, SheetOptions};
+use importers::{ImportFormat, SheetOptions};
 use reports::failure::escaped;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -19,7 +19,7 @@ use crate::args::host::{FileKind, Host, List, Read};
 use client::output::Output;
 use client::{Client, Listing, View};
 use hosts::Query;
-use migrate::Take;
+use importers::Take;
 use reports::failure::{Failure, chain, reasons};
 use reports::host::{HostView, Hosts, OneHost, wildcard_address};
 use reports::reservation::ReservedHost;

@@ -30,7 +30,7 @@ pub(super) async fn run(
         Record::Update(arguments) => update(arguments, client, output).await,
         Record::Delete(arguments) => delete(arguments, client, output).await,
         Record::Import(arguments) => {
-            import::run(arguments, migrate::Take::Records, client, output).await
+            import::run(arguments, importers::Take::Records, client, output).await
         }
         Record::Export {
             to,

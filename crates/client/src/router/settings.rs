@@ -2,7 +2,7 @@
 
 use dnsmasq::files::{Step, Walk};
 use dnsmasq::{PathOption, Settings};
-use migrate::entries::{SettingsFile, Syntax};
+use entries::{SettingsFile, Syntax};
 use reports::failure::Failure;
 use resolver_control::ssh::RouterShell;
 use std::collections::{BTreeMap, BTreeSet};

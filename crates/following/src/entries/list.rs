@@ -4,8 +4,8 @@ use std::fmt;
 use std::path::PathBuf;
 
 use dnsmasq::{Key, Line, Page};
+use entries::{Remark, SettingsFile, Syntax};
 use findings::faults::following::{FollowFault, SkipReason, SkippedEntry};
-use migrate::entries::{Remark, SettingsFile, Syntax};
 
 /// A file of a resolver, or a list of entries that is no file.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -12,7 +12,7 @@ use crate::resolver::renewal::{Renewal, Reversal};
 use crate::system::node_change::CLOSE_TIME;
 use crate::system::own_node::OwnNode;
 use crate::system::{ports, service::NODE};
-use migrate::entries::{
+use entries::{
     self, DisabledGroup, Disabling, Syntax, UCI_FILE, Unreadable, disabled_again, restored,
 };
 use reports::failure::{Failure, reasons};

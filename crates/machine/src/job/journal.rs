@@ -3,8 +3,8 @@
 use super::pacing::Pacing;
 use crate::resolver::renewal::Reversal;
 use crate::system::{files, remove_file};
+use entries::{DisabledGroup, Edit};
 use identity::new_file::NewFile;
-use migrate::entries::{DisabledGroup, Edit};
 use node_config::image::system_directory;
 use reports::failure::Failure;
 use resolving::following::job::{JobReport, ReportedEntry};

@@ -5,7 +5,7 @@
 use super::journal::{self, Journal, read_private};
 use crate::system::{files, remove_file};
 use dnsmasq::SYSTEM_HOSTS;
-use migrate::entries::Edit;
+use entries::Edit;
 use reports::failure::Failure;
 use serde::Deserialize;
 

@@ -10,7 +10,7 @@ use super::not_found;
 use crate::system::files::{self, unusable};
 use crate::system::hand_over::HandOver;
 use crate::system::{Service, own_node::OwnNode};
-use migrate::entries::UCI_FILE;
+use entries::UCI_FILE;
 use publish::container::Directory;
 use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use reports::failure::{Failure, reasons};

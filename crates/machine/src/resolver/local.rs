@@ -10,7 +10,7 @@ use super::find::Resolver;
 use super::{Kind, not_found, settings};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
-use migrate::entries::{Remark, SettingsFile, Syntax};
+use entries::{Remark, SettingsFile, Syntax};
 use reports::failure::{Failure, reasons};
 
 pub(crate) struct LocalResolver {

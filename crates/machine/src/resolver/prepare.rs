@@ -8,8 +8,8 @@ use crate::system::own_node::OwnNode;
 use crate::system::service::{boot, edits, read_access};
 use crate::system::{Service, files, require_linux, require_root};
 use dnsmasq::SYSTEM_HOSTS;
+use entries::{Edit, disabled_again};
 use hosts_formats::block;
-use migrate::entries::{Edit, disabled_again};
 use node_config::Environment;
 use publish::own_name;
 use reports::failure::{Failure, reasons};
@@ -183,7 +183,7 @@ const HOSTS_EDITED: &str = "repeated the edits of /etc/hosts, which cloud-init h
 #[cfg(test)]
 mod tests {
     use super::*;
-    use migrate::entries::Syntax;
+    use entries::Syntax;
 
     #[test]
     fn a_generated_file_gets_all_edits_once_and_keeps_its_other_entries() {

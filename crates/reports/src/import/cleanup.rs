@@ -2,7 +2,7 @@
 
 use super::{Imported, Imports};
 use hosts::{Address, WarningCode};
-use migrate::{Content, Means, Needed};
+use importers::{Content, Means, Needed};
 use serde::Serialize;
 
 /// What the user should do with the imported file. An old entry would keep its address after a change in the cluster.
@@ -108,7 +108,7 @@ impl Imported {
 impl Cleanup {
     fn new(
         name: &str,
-        found: migrate::Cleanup,
+        found: importers::Cleanup,
         needed: Needed<'_>,
         has_reservations: bool,
         copy_lacks_records: bool,

@@ -4,7 +4,7 @@ use super::{FileContent, ImportedSheet};
 use crate::failure::{Failure, FileLine, FileLines, reasons};
 use hosts::limits::TEXT_BYTES_MAX;
 use hosts_formats::Place;
-use migrate::{Content, ContentError, ImportFormat, Note, Notes, Summary};
+use importers::{Content, ContentError, ImportFormat, Note, Notes, Summary};
 
 /// The failure for the file `name`, which cannot be imported.
 pub fn not_imported(name: &str, error: &ContentError) -> Failure {
@@ -165,9 +165,9 @@ mod tests {
 
     #[test]
     fn skipped_lines_hide_no_warning_whether_or_not_the_node_has_seen_them() {
-        let options = migrate::Options {
+        let options = importers::Options {
             invalid: hosts_formats::Invalid::Skip,
-            ..migrate::Options::default()
+            ..importers::Options::default()
         };
         let file = "10.0.0.7 nas.lan\n10.0.0.300 tv.lan\n";
         let content = Content::read("home.hosts", file.into(), options).unwrap();

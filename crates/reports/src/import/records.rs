@@ -2,7 +2,7 @@
 
 use super::{Imported, Imports};
 use hosts::{RecordCounts, counted};
-use migrate::{Content, Take};
+use importers::{Content, Take};
 use serde::Serialize;
 
 /// What an import does with the DNS records of a file.

@@ -2,7 +2,7 @@
 
 use crate::escape_controls;
 use hosts::counted;
-use migrate::{SheetSummary, TakenColumn};
+use importers::{SheetSummary, TakenColumn};
 use serde::Serialize;
 
 /// How a CSV file was read.

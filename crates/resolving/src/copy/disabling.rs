@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use cluster::Handles;
 use dnsmasq::{Directive, Settings, Target, Value};
+use entries::{Cluster, Disabling, EntryGroups, SettingsFile, Unreadable};
 use following::{Consent, Entries, Obstacles, keys};
 use hosts::{Address, RecordName};
-use migrate::entries::{Cluster, Disabling, EntryGroups, SettingsFile, Unreadable};
 use proto::cluster::DisabledEntry;
 use raft_store::blocking::run_blocking;
 use tokio::time::Instant;

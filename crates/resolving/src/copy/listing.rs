@@ -3,7 +3,7 @@
 use std::iter::repeat_n;
 
 use dnsmasq::{Key, Line};
-use migrate::entries::{Edit, SettingsFile, Syntax};
+use entries::{Edit, SettingsFile, Syntax};
 
 use super::reply::printable;
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use dns::View;
 use dnsmasq::Value;
+use entries::{SettingsFile, Syntax};
 use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
 use hosts::trust::RouterKind;
-use migrate::entries::{SettingsFile, Syntax};
 use proto::cluster::RouterEntries;
 
 use super::reply::Reply;

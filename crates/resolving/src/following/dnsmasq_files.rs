@@ -9,9 +9,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use dnsmasq::fallback::AddressLine;
 use dnsmasq::files::{Content, Directory, Step, Walk};
 use dnsmasq::{Key, Line, OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings, Switch};
+use entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
-use migrate::entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
     self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use entries::Unreadable;
 use findings::faults::following::FollowFault;
 use following::{Consent, Entries, EntryList, Location};
 use hosts::{Owner, ResolverEntries};
-use migrate::entries::Unreadable;
 use proto::cluster::DisabledEntry;
 use publish::Work;
 use raft_store::blocking::run_blocking;

@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use dnsmasq::fallback::MARKER_NAME;
 use dnsmasq::{DomainRule, Key, Line, Target};
+use entries::Syntax;
 use hosts_formats::block;
 use hosts_formats::unbound::{self, Directive, ZoneType};
-use migrate::entries::Syntax;
 use publish::{FileMark, Files as _, RealFiles};
 
 /// The texts of the last walk through the files, so that a block list is read again only if it has changed.

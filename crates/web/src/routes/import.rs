@@ -11,7 +11,7 @@ use client::{ImportFile, ImportRun, Listing, View};
 use hosts::ConflictMode;
 use hosts::limits::FILE_BYTES_MAX;
 use hosts::memory::ImportRoom;
-use migrate::{Content, ContentError, FILE_COPIES, ImportFormat, Options, SheetOptions, Take};
+use importers::{Content, ContentError, FILE_COPIES, ImportFormat, Options, SheetOptions, Take};
 use proto::Reason;
 use reports::failure::{Failure, escaped};
 use reports::import::{Imported, Imports, not_imported};

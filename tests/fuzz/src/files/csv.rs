@@ -2,7 +2,7 @@
 
 use hosts::memory::ImportRoom;
 use hosts_formats::{FileFormat, Invalid, parse};
-use migrate::{Content, ImportFormat, Options, SheetOptions};
+use importers::{Content, ImportFormat, Options, SheetOptions};
 
 use crate::round_trip::{check_encodings, check_export, check_skipped, imported};
 

@@ -1,7 +1,7 @@
 //! The whole settings of a resolver: their entries can be disabled, and that edit can be taken back.
 
+use entries::{Cluster, EntryGroups, SettingsFile, Syntax, own_rows, restored};
 use hosts::HostFields;
-use migrate::entries::{Cluster, EntryGroups, SettingsFile, Syntax, own_rows, restored};
 
 /// Reads a text in each syntax as a follower does, and disables its entries as the job does.
 pub(crate) fn run(bytes: &[u8]) {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use hosts::{HostFields, Hostname};
 use hosts_formats::{hosts_file, plain_text};
-use migrate::limits::LEFT_OUT_MAX;
-use migrate::{Content, Migrated, Needed, Options, Program, Take};
+use importers::limits::LEFT_OUT_MAX;
+use importers::{Content, Migrated, Needed, Options, Program, Take};
 
 use crate::round_trip::check_error;
 
@@ -19,7 +19,7 @@ pub fn run(bytes: &[u8]) {
 
     super::entries::run(bytes);
     super::pihole_lists::run(bytes);
-    if let Some(program) = migrate::detect(bytes) {
+    if let Some(program) = importers::detect(bytes) {
         assert_eq!(program.as_str().parse(), Ok(program));
     }
     let options = Options {
@@ -52,7 +52,7 @@ pub fn run(bytes: &[u8]) {
 
 /// Reads a file as that of one program.
 pub fn read_as(program: Program, bytes: &[u8]) {
-    match migrate::read(program, bytes) {
+    match importers::read(program, bytes) {
         Ok(migrated) => {
             check(&migrated);
             check_records(migrated.clone());

@@ -29,7 +29,7 @@ use hosts::{Address, ConflictMode, Host, RecordCounts, WarningCode, counted};
 use hosts_file::{note_on_names, note_on_old_lines};
 use hosts_formats::FileFormat;
 use identity::clock::{Clock as _, SystemClock};
-use migrate::{Content, Options, SheetOptions, Take};
+use importers::{Content, Options, SheetOptions, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
 use reports::import::{Imported, Imports, not_imported};

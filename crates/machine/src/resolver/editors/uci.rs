@@ -4,7 +4,7 @@ use crate::system::files::unusable;
 use crate::system::{Service, run};
 use client::output::shell_word;
 use dnsmasq::Settings;
-use migrate::entries::UCI_FILE;
+use entries::UCI_FILE;
 use publish::resolver_settings::of_openwrt;
 use reports::failure::{Failure, reasons};
 use std::io::ErrorKind;

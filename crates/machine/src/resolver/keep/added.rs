@@ -5,7 +5,7 @@
 use super::pihole;
 use crate::resolver::local::LocalResolver;
 use crate::system::files::{read, unusable, write};
-use migrate::entries::{UCI_FILE, uci_entries, without_uci_entries};
+use entries::{UCI_FILE, uci_entries, without_uci_entries};
 use node_config::image::system_directory;
 use reports::failure::Failure;
 use resolver_control::{Edit, Target as _, Transaction};

@@ -4,7 +4,7 @@ use crate::resolver::{container, editors::pihole, find::Resolver};
 use crate::system::files;
 use dnsmasq::Settings;
 use dnsmasq::files::{Step, Walk};
-use migrate::entries::{Remark, SettingsFile, Syntax};
+use entries::{Remark, SettingsFile, Syntax};
 use publish::container::{COPIES, Originals, UNMOUNTED};
 use reports::failure::{Failure, reasons};
 use rustix::fs::{Access, access};

@@ -1,7 +1,7 @@
 //! Keeps the rows of a shared list out of the reading and the edits of pihole.toml. All functions are pure.
 
+use entries::{Edit, SettingsFile, Syntax};
 use hosts::HostFields;
-use migrate::entries::{Edit, SettingsFile, Syntax};
 use pihole::rows::{Pair, pairs};
 use pihole::{Document, HOSTS};
 use reports::failure::{Failure, reasons};

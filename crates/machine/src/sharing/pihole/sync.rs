@@ -3,9 +3,9 @@
 use crate::User;
 use crate::resolver::local::LocalResolver;
 use client::{Client, View};
+use entries::Syntax;
 use findings::connection::ResolverKind;
 use hosts::Mac;
-use migrate::entries::Syntax;
 use pihole::{CNAME_RECORDS, DHCP_HOSTS, Document, HOSTS};
 use reports::failure::{Failure, reasons};
 

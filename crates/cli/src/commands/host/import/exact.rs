@@ -5,7 +5,7 @@ use client::output::Output;
 use client::{Client, View};
 use hosts::{Absent, ConflictMode, Host, sort};
 use hosts_formats::FileFormat;
-use migrate::Content;
+use importers::Content;
 use reports::difference_lines::difference_lines;
 use reports::failure::Failure;
 use reports::import::Imported;

@@ -4,7 +4,7 @@ use client::output::Output;
 use client::{Client, Release, RequestKey};
 use hosts::{Command, ConflictMode, ImportRow, RecordName, counted};
 use hosts_formats::{FileFormat, Invalid, parse};
-use migrate::{Content, Take};
+use importers::{Content, Take};
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 

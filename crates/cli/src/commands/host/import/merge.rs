@@ -11,7 +11,7 @@ use client::output::Output;
 use declared::ExportedRow;
 use hosts::{Command, ConflictMode};
 use hosts_formats::{FileFormat, Invalid, parse};
-use migrate::{Content, ImportFormat, Options, Take};
+use importers::{Content, ImportFormat, Options, Take};
 use proto::Reason;
 use proto::convert::plan_to_wire;
 use reports::failure::{Failure, chain, reasons};
