@@ -46,6 +46,7 @@ for other in entries monitoring membership probes resolving vip node client; do 
 for other in entries probes resolving node client; do uses_not membership "$other"; done
 for other in entries membership resolving node client; do uses_not probes "$other"; done
 for other in probes node client; do uses_not resolving "$other"; done
+for other in entries resolving probes node client; do uses_not dns-server "$other"; done
 for other in client testbed router-hosts; do uses_not node "$other"; done
 uses_not node entries --depth 1 # only `resolving` may bring it
 uses_not node importers # without its feature `web`
@@ -80,7 +81,7 @@ only() {
     code=$1
     shift
     found=$(grep -rlF --include='*.rs' "$code" crates/cluster/src crates/membership/src crates/monitoring/src \
-        crates/node/src crates/node-config/src crates/probes/src crates/publish/src crates/raft-store/src crates/resolving/src |
+        crates/dns-server/src crates/node/src crates/node-config/src crates/probes/src crates/publish/src crates/raft-store/src crates/resolving/src |
         LC_ALL=C sort | xargs)
     if [ "$found" != "$*" ]; then
         echo "only $* may have \`$code\`; found in: $found" >&2

@@ -206,7 +206,7 @@ impl SettingsFile {
         if hosts_formats::earlier_server::has_header(self.text.as_bytes()) {
             return false;
         }
-        crate::readers::left_out::is_of_node(&self.path)
+        readers::left_out::is_of_node(&self.path)
             || self.path.ends_with("/router-hosts-connect.conf")
             || self.path.ends_with("/lines.router-hosts")
             || self.text.starts_with("# Written by router-hosts")

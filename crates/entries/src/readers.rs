@@ -13,7 +13,7 @@ mod existing;
 pub mod fates;
 pub mod known;
 pub mod leases;
-mod left_out;
+pub(crate) mod left_out;
 pub mod limits;
 pub mod lines;
 pub mod memory;

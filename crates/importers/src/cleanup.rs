@@ -42,7 +42,7 @@ pub(crate) fn cleanup(
     file: &[u8],
     needed: Needed<'_>,
 ) -> Option<Cleanup> {
-    let of_nodes = self
+    let of_nodes = fates
         .reserved
         .iter()
         .filter(|(_, address)| needed.addresses.contains(address));

@@ -131,8 +131,9 @@ fn crates_of(part: &str) -> Vec<String> {
 }
 
 /// The crates that log as `node`. A target is a prefix, so `node` itself includes `node_config`.
-const BELOW_NODE: [&str; 7] = [
+const BELOW_NODE: [&str; 8] = [
     "cluster",
+    "dns_server",
     "membership",
     "monitoring",
     "probes",
@@ -148,7 +149,7 @@ const MOVED: [(&str, &str); 18] = [
     ("certificates", "membership::certificates"),
     ("config", "node_config::config"),
     ("data_dir", "node_config::data_dir"),
-    ("dns", "resolving::dns"),
+    ("dns", "dns_server"),
     ("formation", "membership::formation"),
     ("join", "membership::join"),
     ("leases", "resolving::leases"),
@@ -228,8 +229,8 @@ mod tests {
     #[test]
     fn a_former_module_of_node_names_its_new_target() {
         for (module, target, other) in [
-            ("probes", "probes::judge", "resolving::dns"),
-            ("dns::port", "resolving::dns::port", "resolving::dns::udp"),
+            ("probes", "probes::judge", "dns_server"),
+            ("dns::port", "dns_server::port", "dns_server::udp"),
             ("membership", "membership::members", "membership::join"),
             ("server", "resolving::parking", "resolving::leases"),
         ] {
@@ -259,7 +260,7 @@ mod tests {
                 ("membership::join", node),
                 ("node_config::data_dir", node),
                 ("probes::judge", node),
-                ("resolving::dns", node),
+                ("dns_server", node),
                 ("openraft", openraft),
             ] {
                 for level in [Level::ERROR, Level::WARN, Level::INFO, Level::DEBUG] {

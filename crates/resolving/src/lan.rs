@@ -3,10 +3,10 @@
 //! Such a query also comes from the LAN address, so the resolver applies its rules for that network. A failure counts only
 //! if the resolver does better at its configured address: the resolver check reports all other faults.
 
-use crate::dns::is_of_engine;
 use cluster::network::Network;
 use dns::query::{Answer, Question, is_truncated};
 use dns::rcode;
+use dns_server::is_of_engine;
 use findings::faults::lan::{LanAddress, LanFailure};
 use hosts::{Data, Hostname, RecordType};
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};

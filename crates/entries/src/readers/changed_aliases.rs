@@ -26,7 +26,7 @@ pub(crate) struct ChangedAliases {
 
 impl ChangedAliases {
     /// `is_in_file` tells whether a host of the file has an address and a name.
-    pub fn find(
+    pub(crate) fn find(
         aliases: &[Alias],
         existing: Existing<'_>,
         is_in_file: impl Fn(Address, &Hostname) -> bool,
@@ -70,7 +70,7 @@ impl ChangedAliases {
     }
 
     /// Whether the file points an alias away from this host.
-    pub fn leaves(&self, name: &Hostname, host: HostId) -> bool {
+    pub(crate) fn leaves(&self, name: &Hostname, host: HostId) -> bool {
         self.outdated.get(name).is_some_and(|it| it.contains(&host))
     }
 }

@@ -7,7 +7,7 @@ mod devices;
 mod dns;
 pub mod domains;
 mod ethers;
-pub(crate) mod families;
+pub mod families;
 mod host_file;
 
 use std::borrow::Cow;
@@ -40,6 +40,7 @@ pub fn recognises(text: &str) -> bool {
         || ethers::recognises(text)
 }
 
+/// Reads options of dnsmasq, or its lease file at the time `now`.
 pub fn records(text: &str, now: hosts::Timestamp) -> Records {
     if leases::recognises(text) {
         return leases::records(text, now);
@@ -80,7 +81,7 @@ pub fn add<'a>(
 }
 
 /// Adds the hosts that settings define. They are read several times and never collected: a file may have millions.
-pub fn read<'a, I>(records: Records, settings: impl Fn() -> I) -> Records
+pub(crate) fn read<'a, I>(records: Records, settings: impl Fn() -> I) -> Records
 where
     I: Iterator<Item = Setting<'a>>,
 {
@@ -182,7 +183,7 @@ pub(crate) struct Setting<'a> {
 
 impl<'a> Setting<'a> {
     /// Parses a line; `None` if it has an open quote. The name of a blank line or a comment is empty.
-    pub fn parse(line: u32, text: &'a str) -> Option<Self> {
+    pub(crate) fn parse(line: u32, text: &'a str) -> Option<Self> {
         let Line {
             name,
             value,

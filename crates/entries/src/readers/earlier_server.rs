@@ -18,7 +18,7 @@ use crate::MARK;
 use crate::readers::limits::NAMES_MAX;
 
 /// A line with the address of a name.
-pub(crate) struct ZoneEntry<'a> {
+pub struct ZoneEntry<'a> {
     /// The number of the line that declares its zone.
     pub zone_line: u32,
     name: &'a str,

@@ -41,13 +41,14 @@ pub struct Lines {
 }
 
 impl Fates {
+    /// Notes a line that defines a host, an alias, a reverse name or a reservation.
     pub fn name(&mut self, line: u32) {
         if self.named.last() != Some(&line) && self.named.len() < NAMES_MAX {
             self.named.push(line);
         }
     }
 
-    pub fn fallback(&mut self, line: u32) {
+    pub(crate) fn fallback(&mut self, line: u32) {
         if self.fallbacks.len() < NAMES_MAX {
             self.fallbacks.insert(line);
         }
@@ -59,12 +60,14 @@ impl Fates {
         }
     }
 
+    /// Notes a line with a part that is no host.
     pub fn leave_out(&mut self, line: u32) {
         if self.left_out.len() <= NAMES_MAX {
             self.left_out.push(line);
         }
     }
 
+    /// Sorts the lines into whole and partial ones, if what is `needed` stays.
     pub fn lines(&self, needed: Needed<'_>) -> Lines {
         let mut parts = BTreeMap::<u32, usize>::new();
         for line in &self.left_out {

@@ -11,11 +11,13 @@ pub struct Known {
 }
 
 impl Known {
+    /// The names in `text`, which blanks separate.
     pub const fn new(text: &'static str) -> Self {
         let parts = OnceLock::new();
         Self { text, parts }
     }
 
+    /// Whether the list has this name.
     pub fn has(&self, name: &str) -> bool {
         let (names, beginnings) = self.parts.get_or_init(|| {
             let words = self.text.split_whitespace();

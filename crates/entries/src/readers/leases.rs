@@ -15,6 +15,7 @@ pub fn recognises(text: &str) -> bool {
     }))
 }
 
+/// Reads the leases that have not ended at `now`.
 pub fn records(text: &str, now: Timestamp) -> Records {
     let mut records = Records::default();
     for (line, text) in (1..).zip(text.lines()) {

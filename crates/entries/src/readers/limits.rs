@@ -1,4 +1,4 @@
-//! All limits of this crate, each with its reason. The size of a file and the number of hosts are limited as for every
+//! All limits of the readers, here and in the crate `importers`, each with its reason. The size of a file and the number of hosts are limited as for every
 //! import (`hosts::limits`).
 
 use hosts::limits::{IMPORT_ROWS_MAX, RECORD_BYTES_MAX, TEXT_BYTES_MAX};

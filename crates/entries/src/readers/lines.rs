@@ -11,6 +11,7 @@ pub struct Lines<'a> {
 const BLOCK_BYTES: usize = 1024;
 
 impl<'a> Lines<'a> {
+    /// Counts the line ends of `text`.
     pub fn of(text: &'a str) -> Self {
         let mut lines = 0;
         let blocks = text.as_bytes().chunks(BLOCK_BYTES).map(|block| {

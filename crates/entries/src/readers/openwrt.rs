@@ -61,6 +61,7 @@ struct Instance {
     is_disabled: bool,
 }
 
+/// Reads /etc/config/dhcp, or the output of `uci`.
 pub fn records(text: &str) -> Records {
     let mut records = Records::of_lines(text);
     let mut instances = Vec::new();
@@ -169,7 +170,7 @@ fn gets_domain(section: &Section) -> bool {
 
 /// Translates a section. Lines of a hosts file become `host-record`; `expanded` is the domain that completes their
 /// names.
-pub fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> {
+pub(crate) fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> {
     let line = section.line;
     let list = |option: &str, name: &'static str| -> Vec<_> {
         let values = section.all(option).filter(|value| !value.is_empty());

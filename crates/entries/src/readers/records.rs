@@ -22,7 +22,7 @@ use crate::readers::changed_aliases::ChangedAliases;
 use crate::readers::dnsmasq::families::OneFamily;
 use crate::readers::existing::Existing;
 use crate::readers::fates::Fates;
-pub(crate) use crate::readers::left_out::{LeftOut, WhyLeftOut};
+pub use crate::readers::left_out::{LeftOut, WhyLeftOut};
 use crate::readers::limits::{
     ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX,
 };
@@ -136,7 +136,7 @@ pub struct Records {
     pub short_lease: Option<u32>,
     pub device_alias: Option<u32>,
     pub fates: Fates,
-    pub one_family: OneFamily,
+    pub(crate) one_family: OneFamily,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -153,6 +153,7 @@ struct Named {
     mac: Option<Mac>,
 }
 
+/// A name that stands for another one, before its target is looked up.
 #[derive(Debug)]
 pub struct Alias {
     pub line: u32,

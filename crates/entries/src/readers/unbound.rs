@@ -40,6 +40,7 @@ const DISTINCTIVE: [&str; 6] = [
     "stub-zone",
 ];
 
+/// Reads one file of Unbound.
 pub fn records(text: &str) -> Records {
     let mut first = Import::default();
     first.read(text);

@@ -43,6 +43,7 @@ pub fn begins_with_record(text: &str) -> bool {
     })
 }
 
+/// Reads a zone file. The error has its line.
 pub fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     add_to(Records::default(), text, |_| None)
 }

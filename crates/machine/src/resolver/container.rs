@@ -4,10 +4,10 @@ pub(super) mod lines;
 mod supervision;
 pub(super) mod table;
 
+use dns_server::Bridges;
 use publish::container::Container;
 use publish::container::process::Process;
 use reports::failure::Failure;
-use resolving::dns::Bridges;
 use std::iter;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;

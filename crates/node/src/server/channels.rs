@@ -129,7 +129,7 @@ pub(super) fn settings_search(config: &Config, environment: &Environment) -> Opt
         || config.reservations.is_some()
         || container.is_some();
     // Beside another resolver, the files of a dnsmasq are left over.
-    let is_needed = has_reader && resolving::dns::hosts_path(config) == dns::samples::Hosts::File;
+    let is_needed = has_reader && dns_server::hosts_path(config) == dns::samples::Hosts::File;
     Some(Search {
         root: environment.kernel_files.clone().filter(|_| is_needed)?,
         hosts_file: config.hosts_path.clone(),

@@ -3,12 +3,12 @@
 use super::channels::Channels;
 use super::core::Core;
 use cluster::tasks::Tasks;
+use dns_server::{Dnsmasq, Inputs, Port, Reports, Signed};
 use leases::Names;
 use membership::join::Enrolment;
 use monitoring::http::Sources;
 use node_config::config::Config;
 use proto::cluster::DnsPort;
-use resolving::dns::{Dnsmasq, Inputs, Port, Reports, Signed};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;

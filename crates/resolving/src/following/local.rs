@@ -29,8 +29,8 @@ use super::pause::unless_paused;
 use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
 use super::{Followers, Target};
-use crate::dns::{hosts_path, local_resolver};
 use crate::own_entries::OwnEntries;
+use dns_server::{hosts_path, local_resolver};
 
 /// The task of a node beside a dnsmasq or an Unbound.
 pub struct LocalResolver {

@@ -17,7 +17,7 @@ pub(crate) struct Domains {
 }
 
 impl Domains {
-    pub fn new<'a>(settings: impl Iterator<Item = Setting<'a>>) -> Self {
+    pub(crate) fn new<'a>(settings: impl Iterator<Item = Setting<'a>>) -> Self {
         let mut domains = Self::default();
         for setting in settings {
             let Some(Domain { name, scope }) = Domain::parse(&setting.value) else {
@@ -42,7 +42,7 @@ impl Domains {
     }
 
     /// The domain of an address.
-    pub fn of(&self, address: &str) -> Option<&str> {
+    pub(crate) fn of(&self, address: &str) -> Option<&str> {
         let address: IpAddr = address.parse().ok()?;
         let before = self.ranges.range(..=address).next_back();
         let range = before.filter(|(_, (to, _))| address <= *to);

@@ -12,7 +12,7 @@ use crate::readers::limits::LEFT_OUT_MAX;
 
 /// The names so far, and the domains that dnsmasq does not forward; the first [`LEFT_OUT_MAX`] of each.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct OneFamily {
+pub struct OneFamily {
     /// The first line of each name; `None` if the name has an IPv4 address.
     names: BTreeMap<String, Option<u32>>,
     local: BTreeSet<String>,
@@ -61,7 +61,7 @@ impl OneFamily {
     }
 
     /// Forgets the names in local domains.
-    pub fn finish(&mut self) {
+    pub(crate) fn finish(&mut self) {
         let local = std::mem::take(&mut self.local);
         self.names.retain(|name, _| {
             let mut domains =

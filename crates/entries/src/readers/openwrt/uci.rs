@@ -24,35 +24,35 @@ pub(crate) struct Section {
 
 impl Section {
     /// Its name; `None` if it has none, and `uci show` refers to it by its position.
-    pub fn name(&self) -> Option<&str> {
+    pub(crate) fn name(&self) -> Option<&str> {
         Some(self.id.as_str()).filter(|id| !id.is_empty() && !id.starts_with('@'))
     }
 
     /// The number of its values.
-    pub const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         self.options.len()
     }
 
     /// The names of its options.
-    pub fn keys(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
         self.options.iter().map(|(name, _)| name.as_str())
     }
 
     /// The values of an option or a list.
-    pub fn all<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn all<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a str> {
         let options = self.options.iter().filter(move |(name, _)| name == key);
         options.map(|(_, value)| value.trim())
     }
 
     /// The value of an option; `None` if it is empty.
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
         let options = self.options.iter().rfind(|(name, _)| name == key);
         let value = options.map(|(_, value)| value.trim());
         value.filter(|value| !value.is_empty())
     }
 
     /// The value of a Boolean option.
-    pub fn is(&self, key: &str, default: bool) -> bool {
+    pub(crate) fn is(&self, key: &str, default: bool) -> bool {
         match self.get(key) {
             Some("1" | "on" | "true" | "yes" | "enabled") => true,
             Some("0" | "off" | "false" | "no" | "disabled") => false,

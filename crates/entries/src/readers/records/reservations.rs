@@ -43,7 +43,7 @@ pub struct ReservationCounts {
 
 /// The reservations of a file so far.
 #[derive(Debug, Default)]
-pub(crate) struct Reservations {
+pub struct Reservations {
     /// Whether the DHCP server does not run, so that the entries that are added next reserve nothing.
     pub is_off: bool,
     pub counts: ReservationCounts,

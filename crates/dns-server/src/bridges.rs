@@ -38,7 +38,7 @@ impl Bridges {
     }
 }
 
-pub(crate) fn is_of_engine(interface: &str) -> bool {
+pub fn is_of_engine(interface: &str) -> bool {
     let is_id = |id: &str| id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let stem = interface.trim_end_matches(|c: char| c.is_ascii_digit());
     ["docker", "podman", "cni-podman"].contains(&stem)

@@ -9,6 +9,7 @@
 //!   │         └───────► signed ──► exchange    updates and signed messages
 //!   └────► notify                              tells secondaries about a new serial, and checks theirs
 //! ```
+#![forbid(unsafe_code)]
 
 mod bridges;
 mod exchange;
@@ -26,8 +27,7 @@ use dns::samples::Hosts;
 use node_config::config::Config;
 use std::net::SocketAddr;
 
-pub use bridges::Bridges;
-pub(crate) use bridges::is_of_engine;
+pub use bridges::{Bridges, is_of_engine};
 pub use notify::secondaries;
 pub use port::{Dnsmasq, Inputs, Port, Reports};
 pub use signed::Signed;

@@ -29,7 +29,7 @@ const REQUEST_BYTES_MAX: usize = 4096;
 
 /// The sender of a request.
 #[derive(Clone, Copy)]
-pub(in crate::dns) struct Client {
+pub(crate) struct Client {
     pub(super) source: SocketAddr,
     /// `None` leaves the source of the response to the socket.
     pub(super) asked: Option<Asked>,
@@ -144,7 +144,7 @@ impl Client {
     }
 
     /// Sends one response, and never waits for room.
-    pub(in crate::dns) fn send(&self, socket: &UdpSocket, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn send(&self, socket: &UdpSocket, bytes: &[u8]) -> io::Result<()> {
         let control = match &self.asked {
             None => return Ok(sendto(socket, bytes, SendFlags::DONTWAIT, &self.source).map(drop)?),
             Some(Asked::V4(info)) => ControlMessage::Ipv4PacketInfo(info),
