@@ -80,8 +80,8 @@ fi
 only() {
     code=$1
     shift
-    found=$(grep -rlF --include='*.rs' "$code" crates/cluster/src crates/membership/src crates/monitoring/src \
-        crates/dns-server/src crates/node/src crates/node-config/src crates/probes/src crates/publish/src crates/raft-store/src crates/resolving/src |
+    found=$(grep -rlF --include='*.rs' "$code" crates/replication/cluster/src crates/replication/membership/src crates/health/monitoring/src \
+        crates/resolvers/dns-server/src crates/node/src crates/replication/node-config/src crates/health/probes/src crates/resolvers/publish/src crates/raft-store/src crates/resolvers/resolving/src |
         LC_ALL=C sort | xargs)
     if [ "$found" != "$*" ]; then
         echo "only $* may have \`$code\`; found in: $found" >&2
@@ -89,10 +89,10 @@ only() {
     fi
 }
 
-only 'EncodedProposal::of_change(' crates/cluster/src/leader.rs
+only 'EncodedProposal::of_change(' crates/replication/cluster/src/leader.rs
 # The second file changes a copy, which a node saves before it gives up its log.
 only 'projection.apply(' crates/raft-store/src/state_machine/applier.rs crates/raft-store/src/state_machine/log_tail.rs
-only 'append_membership(' crates/membership/src/members.rs
+only 'append_membership(' crates/replication/membership/src/members.rs
 
 if grep -rnE 'Output|to_stderr|std(in|out|err)\(\)' crates/machine/src; then
     echo "machine must ask and print through its trait \`User\`" >&2
@@ -135,7 +135,7 @@ if grep -rnE '(resolver|super)::(kinds|plan|facts|executor|control)' crates/mach
 fi
 
 # The lint `missing_docs` cannot leave out fields, whose names often say everything.
-find crates/*/src proto/src -name '*.rs' -print0 | xargs -0 awk '
+find crates/*/src crates/*/*/src proto/src -name '*.rs' -print0 | xargs -0 awk '
     /^ *pub (const |async )*(fn|struct|enum|trait|type|const|static) / && !documented { print FILENAME ":" FNR ": " $0; missing = 1 }
     /^ *(\/\/\/|#\[doc|\$\(#\[)/ { documented = 1; next }
     /[;{}]$/ { documented = 0 }
@@ -149,7 +149,7 @@ if grep -rnE 'Client::new|client::(command|flags|output|settings|signals)' crate
     exit 1
 fi
 
-if grep -rnE --include='*.rs' '\.replication\b' crates | grep -v '^crates/cluster/src/alone/stand_in.rs:'; then
+if grep -rnE --include='*.rs' '\.replication\b' crates | grep -v '^crates/replication/cluster/src/alone/stand_in.rs:'; then
     echo "these metrics have the answers of the stand-in: use \`StandIn::confirmed\`" >&2
     exit 1
 fi

@@ -12,8 +12,8 @@ day=$(sed -n "s/^## $version (\([0-9-]*\))\$/\1/p" CHANGELOG.md)
 git tag --points-at HEAD | grep -qxF "v$version" || fail "Cargo.toml has version $version, and this commit has no tag v$version"
 [ -n "$day" ] || fail "CHANGELOG.md has no heading \`## $version (DAY)\`"
 floor=$(date -u -d "${day%-*}-01 -1 month" +%F)
-tr -d _ <crates/identity/src/clock.rs | grep -q "^const BEFORERELEASE.*($(date -u -d "$floor" +%s)000)" ||
-    fail "BEFORE_RELEASE in crates/identity/src/clock.rs is not $floor"
+tr -d _ <crates/replication/identity/src/clock.rs | grep -q "^const BEFORERELEASE.*($(date -u -d "$floor" +%s)000)" ||
+    fail "BEFORE_RELEASE in crates/replication/identity/src/clock.rs is not $floor"
 
 [ -e dist/allowed_signers ] || fail "dist/allowed_signers is missing: the signature could not be verified"
 expected=$(public_key dist/allowed_signers)

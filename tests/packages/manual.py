@@ -14,7 +14,8 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 DOCUMENTS = "usr/share/doc/router-hosts"
 SOURCES = [
     "crates/*/src/**/*.rs",
-    "crates/resolver-control/receiver/*",
+    "crates/*/*/src/**/*.rs",
+    "crates/resolvers/resolver-control/receiver/*",
     "crates/web/page/**/*.js",
     "proto/**/*.proto",
     "deploy/**/*",

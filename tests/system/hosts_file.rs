@@ -4,10 +4,10 @@ mod libc;
 mod mounts;
 mod readers;
 
-#[path = "../../crates/publish/tests/outputs/records.rs"]
+#[path = "../../crates/resolvers/publish/tests/outputs/records.rs"]
 mod records;
-#[path = "../../crates/publish/tests/outputs/samples.rs"]
+#[path = "../../crates/resolvers/publish/tests/outputs/samples.rs"]
 mod samples;
-#[path = "../../crates/publish/tests/outputs/support.rs"]
+#[path = "../../crates/resolvers/publish/tests/outputs/support.rs"]
 #[expect(dead_code, reason = "the tests of `publish` use the rest")]
 mod support;

@@ -30,7 +30,7 @@ const GROWTH_CONNECTIONS: u64 = 24 << 20;
 /// For 64 unread answers with their buffers. Without limits per client they took 142 MiB in a few seconds.
 const GROWTH_ANSWERS: u64 = 112 << 20;
 
-/// Limits of `crates/cluster/src/accept.rs`: connections of one client, open handshakes, and the time for a handshake.
+/// Limits of `crates/replication/cluster/src/accept.rs`: connections of one client, open handshakes, and the time for a handshake.
 const CLIENT_SHARE: usize = 128;
 const HANDSHAKES: usize = 64;
 const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
@@ -40,7 +40,7 @@ const SLACK: Duration = Duration::from_secs(20);
 /// Limit for one write and one read meanwhile: two starts of the program on a machine under load.
 const SERVED_WITHIN: Duration = Duration::from_secs(20);
 
-/// Open calls per connection: `crates/cluster/src/limits.rs`.
+/// Open calls per connection: `crates/replication/cluster/src/limits.rs`.
 const CALLS: usize = 128;
 /// Unread bytes per connection that hyper accepts. A client that sends more breaks the protocol, and the connection is
 /// closed.
@@ -265,7 +265,7 @@ fn silent_connections_and_random_bytes_block_no_other_client() {
 
 #[test]
 fn a_thousand_connections_for_health_checks_are_limited() {
-    const CONNECTIONS: usize = 64; // as in `crates/monitoring/src/http/port.rs`
+    const CONNECTIONS: usize = 64; // as in `crates/health/monitoring/src/http/port.rs`
     allow_open_files(2_000);
     // Each change needs both nodes, so it shows that the other one is served, too.
     let mut flooded = FloodedNode::in_cluster(Cluster::of(2));

@@ -89,7 +89,7 @@ fn stop(context: &mut Context<'_>) -> Ongoing {
     })
 }
 
-/// A stop takes at most 45 s (`docs/operate/service.md`, `crates/node-config/src/limits.rs`).
+/// A stop takes at most 45 s (`docs/operate/service.md`, `crates/replication/node-config/src/limits.rs`).
 const STOPPED: Duration = Duration::from_secs(45);
 
 pub(super) fn pause(context: &mut Context<'_>, node: usize) -> Ongoing {

@@ -1,0 +1,418 @@
+//! Has the receiver of a followed router disable the entries that an edit elsewhere has replaced (ADR 90).
+//!
+//! The request also has the records for the settings without those entries. So one restart of dnsmasq exchanges an entry
+//! for its record, and dnsmasq never has a CNAME twice. `crates/resolvers/resolver-control/receiver/disable.sh` is the other side.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::Handles;
+use dnsmasq::{Directive, Settings, Target, Value};
+use entries::{Cluster, Disabling, EntryGroups, SettingsFile, Unreadable};
+use following::{Consent, Entries, Obstacles, keys};
+use hosts::{Address, RecordName};
+use proto::cluster::DisabledEntry;
+use raft_store::blocking::run_blocking;
+use tokio::time::Instant;
+
+use super::Offer;
+use super::listing::Listing;
+use super::records;
+use super::reply::{End, Reply};
+use super::session::{Failure, Session};
+use super::source::RouterSource;
+use crate::following::readings::Readings;
+
+/// Disables the entries of one router. It outlasts the sessions.
+#[derive(Default)]
+pub(super) struct Disabler {
+    /// `None` without consent, and until the files are read again.
+    survey: Option<Arc<Survey>>,
+    /// The time before which a request that has failed is not repeated.
+    next_try: Option<Instant>,
+    new_records_at: Option<Instant>,
+    /// When the follower last waited for a second reading.
+    unconfirmed_at: Option<Instant>,
+    allowances: Allowances,
+    /// The last disabled entries. The journal on the router has more.
+    disabled: Vec<DisabledEntry>,
+}
+
+/// The files of a router, and what decides which of their entries can be disabled.
+struct Survey {
+    listing: Listing,
+    /// The generated settings that give the entries their meaning.
+    context: Vec<SettingsFile>,
+    keeps_leases: bool,
+    node_addresses: Vec<Address>,
+    /// What dnsmasq had loaded at that time.
+    source: Arc<RouterSource>,
+    taken: Instant,
+}
+
+/// One request.
+pub(super) struct Plan {
+    disabling: Disabling,
+    /// The words that end the request: the sum of the listing, and the lines.
+    choice: String,
+}
+
+/// The result of [`Disabler::send`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// The files of the router have changed.
+    Changed,
+    /// The router takes the request within seconds, so the records should wait for it.
+    Soon,
+    /// Nothing is due, or the status says why it waits.
+    Idle,
+}
+
+impl Disabler {
+    /// Notes that a change in the cluster has changed the records of the router.
+    pub(super) fn note_new_records(&mut self) {
+        self.new_records_at = Some(Instant::now());
+    }
+
+    /// Whether the follower may still find entries that those records replace. A restart for the records alone would delay
+    /// that for the entries by 10 s.
+    pub(super) fn holds_records(&self) -> bool {
+        let (Some(since), Some(_)) = (self.new_records_at, &self.survey) else {
+            return false;
+        };
+        let start = self.unconfirmed_at.map_or(since, |time| time.max(since));
+        start.elapsed() < FOLLOWER_TIME && since.elapsed() < HOLD_TIME_MAX
+    }
+
+    /// Begins a session, whose `Readings` know nothing yet.
+    pub(super) fn begin(&mut self, readings: &Readings) {
+        self.survey = None;
+        readings.set_disabled(self.disabled.clone());
+    }
+
+    /// Tells `readings` the consent of a router in this `state`. It reads the files if dnsmasq has other entries now.
+    pub(super) async fn survey(
+        &mut self,
+        session: &mut Session,
+        state: &Reply,
+        source: &Arc<RouterSource>,
+        readings: &Readings,
+        handles: &Handles,
+    ) -> Result<(), Failure> {
+        if !state.allows_edits {
+            self.survey = None;
+            readings.set_consent(Consent::Missing);
+            return Ok(());
+        }
+        let is_current =
+            |last: &Survey| last.source == *source && last.taken.elapsed() < SURVEY_TIME;
+        if self.survey.as_deref().is_some_and(is_current) {
+            return Ok(());
+        }
+
+        let reply = session.ask(b"entries\n").await?;
+        let mut of_all = records::obstacle(state).map(|_| TAKES_NO_RECORDS.to_owned());
+        if reply.end != End::Ok || reply.cut.is_some() || reply.listing.is_damaged {
+            of_all = Some("its receiver has not listed all of its files".to_owned());
+        }
+        let survey = Arc::new(Survey::new(reply.listing, state, source, handles));
+        self.survey = Some(Arc::clone(&survey));
+
+        let obstacles = match of_all {
+            Some(why) => Obstacles {
+                of_all: Some(why),
+                by_key: BTreeMap::new(),
+            },
+            None => run_blocking(handles.work, move || survey.obstacles()).await?,
+        };
+        readings.set_consent(Consent::Given(obstacles));
+        Ok(())
+    }
+
+    /// The request for the `outdated` keys; `None` if nothing can be disabled now.
+    pub(super) async fn plan(
+        &mut self,
+        outdated: Arc<BTreeSet<String>>,
+        readings: &Readings,
+        handles: &Handles,
+    ) -> Result<Option<Plan>, Failure> {
+        if !readings.is_confirmed() {
+            self.unconfirmed_at = Some(Instant::now());
+        }
+        if outdated.is_empty() {
+            self.next_try = None;
+            readings.set_delay(None);
+            return Ok(None);
+        }
+        let Some(survey) = self.survey.clone() else {
+            return Ok(None);
+        };
+        let now = Instant::now();
+        if self.next_try.is_some_and(|time| now < time) {
+            return Ok(None);
+        }
+
+        let plan = match run_blocking(handles.work, move || survey.plan(&outdated)).await? {
+            Ok(plan) if plan.disabling.groups.is_empty() => return Ok(None),
+            Ok(plan) => plan,
+            Err(cause) => {
+                self.wait(cause.to_string(), readings);
+                return Ok(None);
+            }
+        };
+        // An entry that keeps returning goes along with any other one.
+        if plan.keys().all(|key| self.allowances.is_used_up(key, now)) {
+            self.wait(KEEPS_RETURNING.to_owned(), readings);
+            return Ok(None);
+        }
+        Ok(Some(plan))
+    }
+
+    /// Sends the `plan` with the `records` for [`Plan::settings_after`].
+    pub(super) async fn send(
+        &mut self,
+        plan: &Plan,
+        records: &Offer,
+        session: &mut Session,
+        readings: &Readings,
+        handles: &Handles,
+    ) -> Result<Outcome, Failure> {
+        let Offer {
+            bytes, sum, order, ..
+        } = records;
+        let request = format!("disable {} {sum} {order} {}\n", bytes.len(), plan.choice);
+        let end = match session.ask(request.as_bytes()).await?.end {
+            End::Send => session.ask_within(bytes, DISABLING_TIME).await?.end,
+            other => other,
+        };
+
+        let why = match end {
+            End::Ok => {
+                self.note_disabled(plan, readings, handles);
+                self.survey = None;
+                return Ok(Outcome::Changed);
+            }
+            End::Waits(cause) if cause == "changed" => {
+                self.next_try = Some(Instant::now() + CHANGE_PAUSE);
+                self.survey = None;
+                return Ok(Outcome::Changed);
+            }
+            End::Later | End::Older => return Ok(Outcome::Soon),
+            End::Waits(cause) => why_waiting(&cause),
+            End::Rejected(why) => format!("its receiver has kept the earlier files: {why}"),
+            End::Full { medium, .. } => format!("the router has too little free {medium}"),
+            other => return Err(Failure::unexpected(&other)),
+        };
+        self.wait(why, readings);
+        Ok(Outcome::Idle)
+    }
+
+    fn wait(&mut self, why: String, readings: &Readings) {
+        self.next_try = Some(Instant::now() + RETRY_PAUSE);
+        readings.set_delay(Some(why));
+    }
+
+    fn note_disabled(&mut self, plan: &Plan, readings: &Readings, handles: &Handles) {
+        self.allowances.count(plan.keys(), Instant::now());
+        let unix_millis = handles.clock.now().as_millis();
+        for group in &plan.disabling.groups {
+            for (place, text) in group.entries.iter().cloned() {
+                tracing::info!(place, entry = text, "a router has disabled an entry");
+                self.disabled.push(DisabledEntry {
+                    names: group.names.clone(),
+                    place,
+                    text,
+                    unix_millis,
+                });
+            }
+        }
+        let surplus = self.disabled.len().saturating_sub(DISABLED_MAX);
+        self.disabled.drain(..surplus);
+        readings.set_disabled(self.disabled.clone());
+        readings.set_delay(None);
+    }
+}
+
+/// The end of a sentence for a cause of `cause_to_wait` in the receiver.
+fn why_waiting(cause: &str) -> String {
+    let why = match cause {
+        "luci" => "LuCI has pending edits: apply or revert its \"Unsaved Changes\"",
+        "uncommitted" => "`uci changes dhcp` lists changes there: commit or revert them",
+        "unread" => "its dnsmasq has not loaded your last changes: restart it",
+        "stopped" => "its dnsmasq does not run",
+        "write" => "the router cannot write its files",
+        _ => return format!("its receiver waits for: {cause}"),
+    };
+    why.to_owned()
+}
+
+impl Survey {
+    fn new(listing: Listing, state: &Reply, source: &Arc<RouterSource>, handles: &Handles) -> Self {
+        let mut context = Vec::from_iter(SettingsFile::of_naming_options(&state.settings));
+        if state.settings.has_dhcp() {
+            context.push(SettingsFile::of_dhcp_pool());
+        }
+        // A file of the listing has its own edit, so no other may have its path.
+        for file in &mut context {
+            GENERATED_PATH.clone_into(&mut file.path);
+        }
+
+        let nodes = handles.members.nodes().into_values();
+        let sockets = nodes.filter_map(|node| node.address.parse::<SocketAddr>().ok());
+        Self {
+            listing,
+            context,
+            keeps_leases: !state.reserves,
+            node_addresses: sockets.map(|socket| Address::new(socket.ip())).collect(),
+            source: Arc::clone(source),
+            taken: Instant::now(),
+        }
+    }
+
+    fn obstacles(&self) -> Obstacles {
+        let found = self.with_groups(|groups| {
+            let mut by_key = groups.obstacles();
+            let editable = BTreeSet::from_iter(groups.keys());
+            let loaded = Entries::of(self.source.source.lists.as_deref().unwrap_or_default())?;
+            for key in loaded.rows.iter().flat_map(|entry| keys(&entry.fields)) {
+                if !editable.contains(&key) {
+                    by_key.insert(key, GENERATED.to_owned());
+                }
+            }
+            Ok(by_key)
+        });
+        Obstacles {
+            of_all: found.as_ref().err().map(Unreadable::to_string),
+            by_key: found.unwrap_or_default(),
+        }
+    }
+
+    fn plan(&self, outdated: &BTreeSet<String>) -> Result<Plan, Unreadable> {
+        let disabling = self.with_groups(|groups| groups.disable(outdated))?;
+        let places = self.listing.places(&disabling.edits);
+        Ok(Plan {
+            disabling,
+            choice: format!("{} {places}", self.listing.sum),
+        })
+    }
+
+    fn with_groups<T>(
+        &self,
+        work: impl FnOnce(&EntryGroups<'_>) -> Result<T, Unreadable>,
+    ) -> Result<T, Unreadable> {
+        let files = [self.context.as_slice(), &self.listing.files].concat();
+        let cluster = Cluster {
+            node_addresses: &self.node_addresses,
+            keeps_leases: self.keeps_leases,
+            ..Cluster::default()
+        };
+        let why_read_only = |file: &SettingsFile| format!("{} is read-only", file.path);
+        let all_keys = |row: &_| Vec::from_iter(keys(row));
+        work(&EntryGroups::of(&files, cluster, all_keys, why_read_only)?)
+    }
+}
+
+impl Plan {
+    /// The `settings` without the options of this plan that decide which records a router gets.
+    pub(super) fn settings_after(&self, settings: &Settings) -> Settings {
+        settings.only(|directive| !is_entry_for(directive, &self.disabling.names))
+    }
+
+    fn keys(&self) -> impl Iterator<Item = &String> {
+        self.disabling.groups.iter().flat_map(|group| &group.keys)
+    }
+}
+
+/// Whether `directive` is a CNAME or a wildcard with one of these `names`.
+fn is_entry_for(directive: &Directive, names: &BTreeSet<RecordName>) -> bool {
+    let has = |domain: &str| {
+        let domain = domain.trim_matches(['*', '.']);
+        let mut hostnames = names.iter().map(|name| name.hostname.as_str());
+        hostnames.any(|name| name.eq_ignore_ascii_case(domain))
+    };
+    match directive.value() {
+        Value::Cname(cname) => cname.aliases.iter().any(|alias| has(alias)),
+        Value::Rule(rule) => match rule.target {
+            Target::Address(address) => is_of_host(address) && rule.patterns().any(has),
+            Target::Local | Target::Server(_) => false,
+        },
+        _ => false,
+    }
+}
+
+fn is_of_host(address: &str) -> bool {
+    let ip = address.parse::<IpAddr>();
+    ip.is_ok_and(|ip| !ip.is_unspecified() && !ip.is_loopback())
+}
+
+/// Lets an entry be disabled [`BURST`] times at once, and once more for each [`REFILL_TIME`]. A tool that deploys the old
+/// file would otherwise restart dnsmasq for ever. Each key has the time at which its allowance is full again.
+#[derive(Default)]
+struct Allowances(BTreeMap<String, Instant>);
+
+impl Allowances {
+    fn is_used_up(&self, key: &str, now: Instant) -> bool {
+        let full = self.0.get(key);
+        full.is_some_and(|&full| full > now + REFILL_TIME * (BURST - 1))
+    }
+
+    fn count<'a>(&mut self, keys: impl Iterator<Item = &'a String>, now: Instant) {
+        self.0.retain(|_, full| *full > now);
+        for key in keys {
+            let full = self.0.entry(key.clone()).or_insert(now);
+            *full = (*full + REFILL_TIME).min(now + REFILL_TIME * BURST);
+        }
+    }
+}
+
+const KEEPS_RETURNING: &str = "it keeps returning, so remove it from the source of that file";
+const GENERATED: &str =
+    "it comes from a generated file, an argument of dnsmasq, or a static lease without DHCP";
+const GENERATED_PATH: &str = "the generated settings of dnsmasq";
+const TAKES_NO_RECORDS: &str = "the router takes no records from the cluster";
+
+const BURST: u32 = 5;
+const REFILL_TIME: Duration = Duration::from_mins(10);
+
+/// The age at which the files are read again. No entry shows the end of an obstacle such as a read-only mount.
+const SURVEY_TIME: Duration = Duration::from_secs(60);
+
+/// The time in which the follower finds outdated entries in a confirmed reading.
+const FOLLOWER_TIME: Duration = Duration::from_secs(1);
+const HOLD_TIME_MAX: Duration = Duration::from_secs(4);
+
+/// The time between two requests while the router waits or refuses.
+const RETRY_PAUSE: Duration = Duration::from_secs(3);
+
+/// The same after a file has changed during the request.
+const CHANGE_PAUSE: Duration = Duration::from_secs(1);
+
+/// The time for a restart of dnsmasq that fails, and for another one with the earlier files.
+const DISABLING_TIME: Duration = Duration::from_secs(60);
+
+/// The most disabled entries in the report.
+const DISABLED_MAX: usize = 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_is_disabled_five_times_at_once_and_then_every_ten_minutes() {
+        let key = "nas.lan A 10.0.0.7".to_owned();
+        let mut allowances = Allowances::default();
+        let start = Instant::now();
+        let mut minutes = Vec::new();
+        for minute in 0..25 {
+            let now = start + Duration::from_mins(minute);
+            if !allowances.is_used_up(&key, now) {
+                allowances.count([&key].into_iter(), now);
+                minutes.push(minute);
+            }
+        }
+        assert_eq!(minutes, [0, 1, 2, 3, 4, 10, 20]);
+        assert!(!allowances.is_used_up("tv.lan A 10.0.0.8", start));
+    }
+}
