@@ -101,7 +101,7 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
     }
 
     chapter("removal");
-    standby.run("sudo router-hosts host update printer.lan --ip 192.168.1.14 --move");
+    cellar.run("sudo router-hosts host update printer.lan --ip 192.168.1.14 --move");
     lan.until_answer(&[ATTIC, CELLAR].concat(), "printer.lan", "192.168.1.14");
     let (holder, standby) = holder_first(&mut attic, &mut cellar);
     holder.run("sudo apt-get remove -qy router-hosts");
