@@ -42,7 +42,6 @@ impl Survey {
             node_addresses: &status.node_addresses,
             keeps_leases: !settings.reads_reservations()?,
             keeps_records: settings.is_apart() || (has_dnsmasq && node.config.dns.is_none()),
-            ..Cluster::default()
         };
         let why_read_only = |file: &SettingsFile| why_read_only(file, place);
         let keys = |row: &HostFields| Vec::from_iter(::following::keys(row));

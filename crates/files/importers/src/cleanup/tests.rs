@@ -1,6 +1,7 @@
 use super::*;
 use crate::{Content, Options};
 use entries::readers::Take;
+use hosts::Address;
 
 fn cleanup(text: &str, take: Take, needed: Needed<'_>) -> Cleanup {
     let options = Options {
