@@ -43,17 +43,20 @@ fn each_import_replaces_a_redirect_zone() {
 
 #[test]
 fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
-    for (entries, advice, steps) in [
+    for (entries, advice, steps, below) in [
         (
             "address=/ha.lan/10.0.0.9",
             "To keep it up to date, run `router-hosts dns follow`",
             "router-hosts dns follow
             until router-hosts host get ha.lan | grep resolver:movable; do sleep 0.1; done",
+            // A followed wildcard is renamed with its host.
+            "x.hass.lan",
         ),
         (
             "host-record=ha.lan,10.0.0.9 'address=/*.ha.lan/10.0.0.9'",
             "run `router-hosts dns connect --apply` there after the deletion",
             "sed -i 3,4d /etc/dnsmasq.conf; systemctl restart dnsmasq; router-hosts dns connect --apply --entries leave",
+            "x.ha.lan",
         ),
     ] {
         let machine = with_dnsmasq(entries);
@@ -68,7 +71,7 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
         answers(&machine, "hass.lan", "10.0.0.9");
         machine.until(r#"test -z "$(dig @127.0.0.1 +short ha.lan)""#);
         machine.run("systemctl stop router-hosts");
-        answers(&machine, "x.ha.lan", "10.0.0.9");
+        answers(&machine, below, "10.0.0.9");
     }
 }
 

@@ -196,7 +196,6 @@ fn a_deletion_disables_the_copies_of_a_joined_machine(resolver: Resolver) {
     b.run("router-hosts host get tv.lan | grep applied-by:resolver=b");
 
     a.until("router-hosts record delete '*.apps.lan' A --move");
-    a.until("router-hosts host delete apps.lan --move");
     for machine in [&a, &b] {
         until_addresses(machine, "wiki.apps.lan tv.lan", "10.0.0.5");
     }

@@ -103,6 +103,31 @@ fn an_offer_counts_only_for_a_name_that_the_cluster_never_had() {
 }
 
 #[test]
+fn an_offer_counts_for_a_name_that_the_undo_of_a_migration_has_removed() {
+    let before = cluster([host("1 nas")]);
+    let removal = plan(&before, &queue(&["-1 nas"]), &[].into());
+    let command = hosts::Command::Edits(removal.edits);
+    let stamp = hosts::Stamp {
+        at: before.last_stamp(),
+        clock: None,
+        by: hosts::Actor {
+            role: Role::Admin,
+            name: hosts::ActorName::parse("root").unwrap(),
+        },
+        from: None,
+        request: hosts::Origin::Migration.request_id(7),
+        since: None,
+        fingerprint: command.fingerprint(),
+        seed: 7,
+    };
+    let change = hosts::decide(&before, &command, stamp).unwrap();
+    let mut hosts = hosts::preview(&before, &change).unwrap().hosts;
+
+    commit(&mut hosts, &["?1 nas"]);
+    assert_eq!(fields(&hosts), [host("1 nas")]);
+}
+
+#[test]
 fn a_deletion_of_more_than_five_names_and_more_than_half_is_refused() {
     for (all, deleted, left) in [(5, 5, 0), (6, 6, 6), (11, 6, 11), (12, 6, 6)] {
         let mut hosts = cluster((0..all).map(|number| host(&format!("1 n{number}"))));
