@@ -8,7 +8,7 @@ refuse_unfinished_migration() {
         "$1" migrate --help >/dev/null 2>&1 || return 0
         router=$(basename "$journal" .json | sed -n 's/^router-/ --router /p')
         echo "error: a migration is unfinished, and the new version has no \`migrate\`" >&2
-        echo "hint: run \`router-hosts migrate$router\`, or add --undo to go back; then repeat the upgrade" >&2
+        echo "hint: run \`$1 migrate$router\`, or add --undo to go back; then repeat the upgrade" >&2
         return 1
     done
 }

@@ -30,7 +30,7 @@ fn a_migrated_machine_keeps_its_names_and_can_be_followed() {
 #[test]
 fn an_unfinished_migration_stops_the_upgrade_only_if_the_installed_binary_can_end_it() {
     let machine = unpacked(INTERRUPTED);
-    machine.fails(&preinst("true"), &["`router-hosts migrate`", "--undo"]);
+    machine.fails(&preinst("true"), &["`true migrate`", "--undo"]);
     machine.run(&preinst("router-hosts"));
 
     machine.run(&format!(
@@ -40,7 +40,7 @@ fn an_unfinished_migration_stops_the_upgrade_only_if_the_installed_binary_can_en
     machine.run(&format!(
         "mv {JOURNAL} /etc/router-hosts/migration/router-gw.json"
     ));
-    machine.fails(&preinst("true"), &["`router-hosts migrate --router gw`"]);
+    machine.fails(&preinst("true"), &["`true migrate --router gw`"]);
 }
 
 #[test]

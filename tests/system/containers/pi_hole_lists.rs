@@ -52,9 +52,11 @@ fn the_image_shares_the_list_and_leaves_each_name_once() {
     let printed = host.run(&format!("{IN_IMAGE} cluster leave --keep-names --yes"));
     assert!(!printed.contains("shared-by"), "{printed}");
     answers(&switch, &host.address, "-x 192.168.1.7", "tv.lan.");
+    // This name keeps its own line for dnsmasq.
+    answers(&switch, &host.address, "home.example.org", "192.168.1.9");
     assert_eq!(
         host.in_project("sort etc-pihole/hosts/custom.list"),
-        "192.168.1.5 old.lan\n192.168.1.6 xbox.lan\n192.168.1.7 set.lan\n192.168.1.7 tv.lan\n192.168.1.9 home.example.org\n"
+        "192.168.1.5 old.lan\n192.168.1.6 xbox.lan\n192.168.1.7 set.lan\n192.168.1.7 tv.lan\n"
     );
 }
 

@@ -76,7 +76,7 @@ fn unshared_names_are_offered_following_only_until_it_has_begun() {
         node(survey, 1).following.push(Default::default());
     });
     let (_, text) = status(&followed);
-    assert!(text.contains("`router-hosts host add`"), "{text}");
+    assert!(!text.contains("dns follow"), "{text}");
 }
 
 /// The codes of all problems if the resolver of n1 reports this fault of its entries, and after the `change`.

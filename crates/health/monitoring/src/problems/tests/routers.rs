@@ -62,7 +62,7 @@ pub(super) const ROWS: &[Row] = &[
         cause: entry_of_router,
         verdict: "healthy",
         explanation: "all 3 nodes answer; the router hall has names that the cluster lacks (tv.lan), so devices can lose them \
-            when they ask another machine: run `router-hosts dns follow --router hall` as root on n1",
+            when they ask another machine: run `router-hosts dns follow --router hall` as root on n2",
         alarms: &[],
     },
     Row {
