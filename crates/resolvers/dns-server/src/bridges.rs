@@ -38,6 +38,7 @@ impl Bridges {
     }
 }
 
+/// Whether Docker or Podman gives its bridges such a name.
 pub fn is_of_engine(interface: &str) -> bool {
     let is_id = |id: &str| id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let stem = interface.trim_end_matches(|c: char| c.is_ascii_digit());

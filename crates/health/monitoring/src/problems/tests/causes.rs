@@ -22,6 +22,7 @@ fn list(survey: &Survey) -> Vec<String> {
 }
 
 fn hook_finds_no_dnsmasq(survey: &mut Survey) {
+    node(survey, 2).shell.get_or_insert_default().resolver_kind = "dnsmasq".into();
     let mut hook = failed_hook("reload-dnsmasq", hook::Event::Success);
     hook.finds_no_resolver = true;
     node(survey, 2).hooks = vec![hook];
