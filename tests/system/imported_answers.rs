@@ -120,7 +120,7 @@ fn imported(sample: &str) -> (String, Vec<String>) {
 }
 
 fn samples() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../migrate/tests/samples")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../files/importers/tests/samples")
 }
 
 /// The names of the files in a directory.
