@@ -15,7 +15,7 @@ fn the_settings_of_a_router_are_read_as_dnsmasq_reads_them() {
     router.add(&node);
     assert_eq!(
         router.run(&format!(
-            "echo look | {HOME}/receiver | sed 's/^set *//' | grep -E '^(reserves|dhcp-(range|host))'"
+            "echo look | {HOME}/receiver | sed 's/^set *//' | grep -E '^(reserves|dhcp-(range|host) ?=)'"
         )),
         "reserves
 dhcp-range=192.168.1.100,192.168.1.200
