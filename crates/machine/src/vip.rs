@@ -287,13 +287,12 @@ pub struct Add {
 
 impl Add {
     /// Sets `prefer` if no option has, the address is new here, and the home had this resolver before.
-    /// Returns whether it has done that.
-    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<bool, Failure> {
+    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<(), Failure> {
         if self.prefer.is_some() || settings.all.iter().any(|vip| vip.address == self.address) {
-            return Ok(false);
+            return Ok(());
         }
         let Some((_, status)) = in_one_thread(async { Ok(settings.status().await) })? else {
-            return Ok(false);
+            return Ok(());
         };
         let interfaces = Interfaces::list();
         let mut nodes = status.nodes.iter();
@@ -301,7 +300,7 @@ impl Add {
         let is_due =
             own.is_some_and(|own| preference::is_due(&status.answer, own.id, self.address));
         self.prefer = Some(is_due);
-        Ok(is_due)
+        Ok(())
     }
 
     fn chosen_router_id(&self) -> NonZeroU8 {
@@ -549,6 +548,7 @@ pub fn add<P>(
     let report = VipAdded {
         address,
         ipv6: new.ipv6,
+        is_preferred: new.prefer,
         interface: new.interface,
         resolver: Kind::of(resolver.as_ref()).to_string(),
         is_running: settings.service.is_some(),

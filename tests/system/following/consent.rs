@@ -65,10 +65,10 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
     typed(&a, &join(&b, ""), "\n\n");
     until_holder(&a);
 
-    // The same default holds for `vip add`, but not in a script.
+    // The same default holds for `vip add`, with and without a terminal.
     let remove = format!("router-hosts vip remove {VIP} --force");
     a.run(&format!(
-        "{remove}; {add}; ! grep 'prefer = true' /etc/router-hosts/vip.toml"
+        "{remove}; {add}; grep 'prefer = true' /etc/router-hosts/vip.toml"
     ));
     let shown = typed(&a, &format!("{remove}; {add}"), "");
     assert!(shown.contains("prefers this machine"), "{shown}");

@@ -16,6 +16,8 @@ pub struct VipAdded {
     pub(crate) interface: String,
     /// The resolver that has answered at the address.
     pub(crate) resolver: String,
+    /// Whether this machine takes the address back from one that is no better.
+    pub(crate) is_preferred: bool,
     /// Whether the service runs, and a machine holds the address.
     pub(crate) is_running: bool,
     /// The other nodes with a resolver that lack the address.
@@ -62,6 +64,9 @@ impl Report for VipAdded {
             "This machine can take {address} on {interface}, and {resolver} listens at it.\n"
         );
         text += "Devices that ask this address get answers from whichever of its machines is in the best state.\n";
+        if self.is_preferred {
+            text += "The address prefers this machine; `--no-prefer` ends that.\n";
+        }
         if let Some(router) = &self.router_with_copy {
             text += &format!(
                 "Devices that ask the router {router} do not need this address: it has a copy of the names, and answers while all \

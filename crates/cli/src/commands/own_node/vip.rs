@@ -40,14 +40,9 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                 if if_not_exists && let Some(found) = vip::existing(&all, &new)? {
                     return output.report(&found);
                 }
-                let prefers_by_default = new.prefer_by_default(&all)?;
+                new.prefer_by_default(&all)?;
                 let progress = || output.waiting("testing the address");
                 let added = vip::add(all, &new, &Terminal(&output), progress)?;
-                if prefers_by_default {
-                    output.note(&format!(
-                        "{address} prefers this machine, because its resolver is already in use (--prefer)."
-                    ));
-                }
                 output.report(&added)
             })
         }
