@@ -469,7 +469,9 @@ http.HTTPServer(("", 80), Handler).serve_forever()
 fn addresses(switch: &Switch) {
     let first = node(switch, 11, None, "--connect --entries leave");
     first.run(ADD);
-    let second = node(switch, 12, Some(&first), "--connect --entries leave");
+    // With `--connect`, it would share the address at once.
+    let second = node(switch, 12, Some(&first), "--no-connect");
+    second.run("router-hosts dns connect --apply --entries leave");
     let both = [&first, &second];
     Printed::of("VipAlone", "only n11 can take", &both).ends_it();
     second.run("router-hosts config set site paris");
@@ -549,7 +551,7 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
         let token = first.json("router-hosts invite")["token"].take();
         machine.run(&format!(
             "echo n12 >/proc/sys/kernel/hostname; echo '127.0.1.1 n12' >>/etc/hosts
-            router-hosts join {token} --connect --entries leave"
+            router-hosts join {token} --no-connect; router-hosts dns connect --apply --entries leave"
         ));
         machine
     };

@@ -260,7 +260,8 @@ impl House {
         statuses.any(|(_, it)| it["verdict"] == "degraded" || it["verdict"] == "no quorum")
     }
 
-    /// Whether the box reports that keepalived works on its present interface, with the full rank.
+    /// Whether the box reports that keepalived works on its present interface, with the full rank. The preferred
+    /// machine has 4 more.
     fn is_proven(&self, place: Place) -> bool {
         let status = self.on(place).output("router-hosts status").json;
         let mut nodes = list(&status["nodes"]).iter();
@@ -268,7 +269,7 @@ impl House {
         let works = |it: &Value| {
             it["interface"] == self.model.interface(place)
                 && it["proven"] == true
-                && it["rank"] == 220
+                && matches!(it["rank"].as_u64(), Some(220 | 224))
         };
         // The box in Paris has no virtual address.
         self.model.shape.lan(place) == 2

@@ -86,7 +86,8 @@ fn the_address_moves_to_the_machine_that_answers() {
     second.run(&format!(
         "router-hosts cluster join {invitation} --connect --entries leave"
     ));
-    assert_eq!(first.json(ADD)["missing_on"], json!(["n12"]));
+    let added = first.json(&format!("{ADD} --no-prefer"));
+    assert_eq!(added["missing_on"], json!(["n12"]));
     first.fails(
         "router-hosts vip remove 192.168.1.53",
         &["no other node", "gives it to devices is unknown"],

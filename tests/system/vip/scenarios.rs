@@ -108,7 +108,7 @@ impl Lan {
             ));
         }
         for machine in &lan.machines {
-            machine.run(ADD);
+            machine.run(&format!("{ADD} --no-prefer"));
             until(machine, &has_rank(220));
         }
         lan.answers_from(A);
@@ -481,7 +481,7 @@ fn the_address_follows_the_majority_and_current_names() {
     lan.answers_from(A);
     assert_eq!(lan.last_bytes(), "2\n");
 
-    lan.run(A, ADD);
+    lan.run(A, &format!("{ADD} --no-prefer"));
     until(&lan.machines[A], &has_rank(220));
     lan.moves();
     [A, B].into_iter().for_each(|place| lan.block(place, NODES));

@@ -233,7 +233,7 @@ fn a_restored_cluster_takes_the_address_from_a_machine_without_a_node() {
     let lan = Lan::of(&[""; 2]);
     lan.run(
         A,
-        &format!("router-hosts cluster init --connect --entries leave; {ADD}"),
+        &format!("router-hosts cluster init --connect --entries leave; {ADD} --no-prefer"),
     );
     until(&lan.machines[A], &has_rank(220));
     let files = lan.run(
