@@ -159,6 +159,7 @@ mod tests {
             (Some("here"), Some("fd00::53"), "announce only fd00::53"),
         ] {
             let added = VipAdded {
+                is_preferred: false,
                 address: [192, 168, 1, 53].into(),
                 ipv6: ipv6.map(|it| it.parse().unwrap()),
                 interface: "eth0".into(),
