@@ -64,7 +64,8 @@ fn a_failing_service_shows_its_last_error_and_takes_no_earlier_name_away() {
     // The wildcard moves to the cluster, and then depends on its fallback line.
     attic.run(
         "sudo router-hosts record update '*.apps.lan' A 192.168.1.19 --move
-        sudo router-hosts record update '*.apps.lan' A 192.168.1.9",
+        sudo router-hosts record update '*.apps.lan' A 192.168.1.9
+        sudo router-hosts host update apps.lan --ip 192.168.1.9",
     );
     attic.until("grep -r '^address=/\\*.apps.lan/fallback.*/192.168.1.9$' /etc/dnsmasq.d");
     lose_the_node(&lan, &mut attic);
