@@ -162,7 +162,10 @@ fn notify_is_repeated_until_the_secondary_has_the_serial_and_only_secondaries_tr
     };
     notified();
     for ip in ["10.0.0.7", "10.0.0.8"] {
-        cluster.via("n1").add("nas.lan", ip);
+        cluster
+            .via("n1")
+            .try_add("nas.lan", ip, &["--additional"])
+            .json();
         let newest = serial(&wire::ask(server, "lan", RecordType::SOA));
         while notified().0 != newest {}
         wait_for("the log has the refusal", || {

@@ -44,7 +44,7 @@ fn a_watch_continues_after_its_node_is_killed() {
     assert_eq!(last["revision"], first);
     for round in 0..3 {
         for number in 2..12 {
-            let name = format!("h{number}.lan");
+            let name = format!("h{round}-{number}.lan");
             let ip = format!("10.{round}.0.{number}");
             let revision = cluster.via(&leader).add(&name, &ip);
             if number == 6 && round == 1 {
