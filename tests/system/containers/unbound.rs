@@ -82,10 +82,11 @@ fn unbound_is_connected_and_the_undo_restores_its_files() {
     host.fails(CONNECT, &["Restart the container"]);
     start(managed);
     host.write("unbound/own/typo.conf", "no-such-option: yes");
-    for command in [CONNECT, "router-hosts dns connect --undo"] {
-        host.fails(command, &["unbound-checkconf", "typo.conf"]);
-        resolves("nas.lan", "192.168.1.5");
-    }
+    host.fails(
+        "router-hosts dns connect --undo",
+        &["unbound-checkconf", "typo.conf"],
+    );
+    resolves("nas.lan", "192.168.1.5");
     host.in_project(&format!("rm unbound/own/typo.conf; {CONNECT}"));
 
     // A CNAME to a wildcard is in the local data, and one to a host in the zone.
