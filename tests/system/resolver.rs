@@ -92,7 +92,7 @@ fn after_wait_answering_every_checked_resolver_has_the_change() {
         refused.stderr
     );
     let table = |format| cli.run(&["status", "-f", format]).stdout;
-    assert!(!table("table").contains("DNS") && !table("csv").contains(",dns"));
+    assert!(!table("table").contains("DNS") && table("csv").contains(",dns"));
 
     let resolvers = checked(&cluster, ["n1", "n2"]);
     for (command, addresses) in [

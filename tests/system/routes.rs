@@ -20,11 +20,11 @@ fn with_rows(rows: &str) -> Machine {
         router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave"
     ));
     for row in rows.split(';') {
-        let kind = match row.split_whitespace().count() {
-            2 => "host",
-            _ => "record",
+        let add = match row.split_whitespace().count() {
+            2 => "host add --additional",
+            _ => "record add",
         };
-        machine.run(&format!("set -f; router-hosts {kind} add {row}"));
+        machine.run(&format!("set -f; router-hosts {add} {row}"));
     }
     machine
 }

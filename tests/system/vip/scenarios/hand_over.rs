@@ -1,6 +1,6 @@
 //! The job restarts the resolver of the holder.
 
-use super::{A, HOLDS, Lan, RESTART_RESOLVER, until};
+use super::{A, B, HOLDS, Lan, RESTART_RESOLVER, until};
 use crate::support::wait_for;
 use test_support::needs;
 
@@ -21,6 +21,12 @@ fn a_standby_answers_while_the_job_restarts_the_resolver() {
         &lan.machines[A],
         "router-hosts host get tv.lan | grep resolver:movable",
     );
+    // That command has restarted the node, and so moved the address. This moves it back.
+    until(
+        &lan.machines[A],
+        "router-hosts status -f table | grep 'n12 holds it; n11 stands by'",
+    );
+    lan.run(B, "systemctl restart router-hosts");
     until(
         &lan.machines[A],
         "router-hosts status -f table | grep 'n11 holds it; n12 stands by'",
