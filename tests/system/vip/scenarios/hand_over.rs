@@ -1,6 +1,6 @@
 //! The job restarts the resolver of the holder.
 
-use super::{A, B, HOLDS, Lan, RESTART_RESOLVER, until};
+use super::{A, ADD, HOLDS, Lan, RESTART_RESOLVER, has_rank, until};
 use crate::support::wait_for;
 use test_support::needs;
 
@@ -16,17 +16,18 @@ fn a_standby_answers_while_the_job_restarts_the_resolver() {
     lan.run(A, &format!(
         "sed -i '/who.test/c host-record=tv.lan,10.0.0.55' /etc/dnsmasq.conf; {RESTART_RESOLVER}"
     ));
+    // Without a preference, the address would stay on the standby after each handover.
+    lan.run(A, &format!("{ADD} --prefer"));
     lan.run(A, "router-hosts dns follow --entries follow");
+    until(
+        &lan.machines[A],
+        "grep 'renewed the derived lines' /var/lib/log",
+    );
     until(
         &lan.machines[A],
         "router-hosts host get tv.lan | grep resolver:movable",
     );
-    // That command has restarted the node, and so moved the address. This moves it back.
-    until(
-        &lan.machines[A],
-        "router-hosts status -f table | grep 'n12 holds it; n11 stands by'",
-    );
-    lan.run(B, "systemctl restart router-hosts");
+    until(&lan.machines[A], &has_rank(224));
     until(
         &lan.machines[A],
         "router-hosts status -f table | grep 'n11 holds it; n12 stands by'",
