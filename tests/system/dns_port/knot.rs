@@ -53,7 +53,7 @@ fn generated_queries_get_the_responses_of_knot() {
             for row in rows {
                 let kind = row.kind.to_string();
                 if kind.starts_with('A') && !row.name.starts_with('*') {
-                    add(&["host", "add", &row.name, &row.data], row);
+                    add(&["host", "add", &row.name, &row.data, "--additional"], row);
                     continue;
                 }
                 scope.spawn(move || {
