@@ -12,26 +12,31 @@
 - name: Write the first settings of dnsmasq
   when: router_hosts_dnsmasq.rc != 0
   block:
-    - name: Find the gateway
-      ansible.builtin.shell: ip -4 route show default | grep -Pom1 'via \K[0-9.]+'
-      register: router_hosts_gateway
-      changed_when: false
-
     - name: Create the directory of the settings
       ansible.builtin.file:
         path: /etc/dnsmasq.d
         state: directory
         mode: "0755"
 
-    # `dns connect` replaces the gateway by the upstream servers of the site.
-    - name: Let dnsmasq bind single addresses, and ask the gateway
+    - name: Let dnsmasq bind single addresses
       ansible.builtin.copy:
-        dest: /etc/dnsmasq.d/{{ item.name }}.conf
-        content: "{{ item.lines }}"
+        dest: /etc/dnsmasq.d/bind-dynamic.conf
+        content: "# Leaves port 53 of 127.0.0.53 to systemd-resolved.\nbind-dynamic\n"
         mode: "0644"
         force: false
-      loop:
-        - name: bind-dynamic
-          lines: "# Leaves port 53 of 127.0.0.53 to systemd-resolved.\nbind-dynamic\n"
-        - name: router-hosts-connect
-          lines: "no-resolv\nserver={{ router_hosts_gateway.stdout }}\n"
+
+- name: Give dnsmasq an upstream server beside systemd-resolved
+  when: router_hosts_dnsmasq.rc != 0 and '127.0.0.53' in router_hosts_stub.stdout
+  block:
+    - name: Find the gateway
+      ansible.builtin.shell: ip -4 route show default | grep -Pom1 'via \K[0-9.]+'
+      register: router_hosts_gateway
+      changed_when: false
+
+    # `dns connect` replaces the gateway by the upstream servers of the site.
+    - name: Let dnsmasq ask the gateway
+      ansible.builtin.copy:
+        dest: /etc/dnsmasq.d/router-hosts-connect.conf
+        content: "no-resolv\nserver={{ router_hosts_gateway.stdout }}\n"
+        mode: "0644"
+        force: false

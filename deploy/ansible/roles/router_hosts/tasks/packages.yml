@@ -4,9 +4,9 @@
   changed_when: false
   check_mode: false
 
-- name: Prepare dnsmasq for systemd-resolved
+- name: Prepare a new dnsmasq, as `init` does
   ansible.builtin.include_tasks: dnsmasq.yml
-  when: "'dnsmasq' in router_hosts_resolver_packages and '127.0.0.53' in router_hosts_stub.stdout and not ansible_check_mode"
+  when: "'dnsmasq' in router_hosts_resolver_packages and not ansible_check_mode"
 
 - name: Install the resolver and keepalived
   ansible.builtin.apt:
