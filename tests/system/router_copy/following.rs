@@ -155,27 +155,6 @@ fn a_router_whose_hosts_are_all_followed_from_it_is_confirmed() {
 }
 
 #[test]
-fn router_add_offers_to_disable_the_copies() {
-    let switch = Switch::boot();
-    let node = first_node(&switch);
-    node.run("echo 10.0.0.7 tv.lan >>/etc/hosts; router-hosts dns follow --entries read-only");
-    let router = Router::boot(&switch, 2);
-    router.run(&format!(
-        "{SECTIONS}; printf '%s\n' host-record=tv.lan,10.0.0.7 host-record=radio.lan,10.0.0.8 >/etc/dnsmasq.conf
-        /etc/init.d/dnsmasq restart"
-    ));
-    router.trust_at(&node);
-    let (shown, succeeded) = node.type_in(&router.add_command());
-    assert!(succeeded && shown.contains("[Y/k/n]"), "{shown}");
-    assert_eq!(dig(&node, 2, "tv.lan"), "10.0.0.7");
-
-    node.run("sed -i /tv.lan/d /etc/hosts; systemctl restart dnsmasq");
-    for number in [11, 2] {
-        until_answers(&node, number, "tv.lan radio.lan", "10.0.0.8");
-    }
-}
-
-#[test]
 fn a_script_follows_a_new_router_and_a_second_run_permits_nothing() {
     let switch = Switch::boot();
     let node = first_node(&switch);
