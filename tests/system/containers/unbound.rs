@@ -21,7 +21,9 @@ forward-zone:
     forward-addr: 192.168.1.1"#;
 
 const ENTRIES: &str = r#"local-data: "nas.lan. A 192.168.1.5"
-local-data-ptr: "192.168.1.5 nas.lan""#;
+local-data-ptr: "192.168.1.5 nas.lan"
+local-zone: "apps.example.org." redirect
+local-data: "apps.example.org. A 10.0.0.8""#;
 
 const CONNECT: &str = "router-hosts dns connect --apply --entries read-only -f table";
 const FILES: &str = "find unbound | sort; cat unbound/unbound.conf unbound/own/names.conf";
@@ -40,8 +42,7 @@ fn unbound_is_connected_and_the_undo_restores_its_files() {
             xargs cp --parents -L -t image /etc/passwd /etc/group
         mkdir image/etc/unbound; sed 's/chroot: .*/chroot: \"\"/' unbound/unbound.conf >image/etc/unbound/unbound.conf
         tar -C image -c . | docker import - unbound
-        router-hosts cluster init --no-connect
-        router-hosts record add '*.apps.example.org' A 10.0.0.8",
+        router-hosts cluster init --no-connect",
     );
     let start = |volume: &str| {
         host.in_project(&format!(

@@ -29,7 +29,7 @@ use hosts::Hostname;
 use inherited::Inherited;
 use pending::Pending;
 use redirects::{REDIRECT, Redirects, declared_type};
-use settings::{MountedPaths, Settings, domains_of};
+use settings::{MountedPaths, Settings, domains_of, own_path};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::io::BufReader;
 use std::mem;
@@ -444,9 +444,8 @@ impl<S: Source> Writer<S> {
         let socket = &self.places.control;
         let version = Version::ask(socket)?;
 
-        // Settings with a mistake would end Unbound at a reload, so they must be those with which it has made its socket.
         let needs_reload = mem::take(&mut self.lacks_zone) && !version.adds_zones_safely();
-        if needs_reload && self.settings.is_older_than(socket) && control::reload(socket)? {
+        if needs_reload && self.may_reload()? && control::reload(socket)? {
             self.pending = Pending::default();
             return Ok(());
         }
@@ -479,6 +478,25 @@ impl<S: Source> Writer<S> {
         rest.schedule(&NameSet::from_iter(unsent), |name| self.pending.get(name));
         self.pending = rest;
         result
+    }
+
+    /// Whether a reload gives Unbound the present files, and cannot end it.
+    fn may_reload(&self) -> Result<bool, control::Error> {
+        // Settings with a mistake would end Unbound, so they must be those with which it has made its socket.
+        let socket = &self.places.control;
+        if !self.settings.is_older_than(socket) {
+            return Ok(false);
+        }
+        let Some(chroot) = control::chroot(socket)? else {
+            return Ok(true);
+        };
+
+        // Of a file outside its chroot, Unbound has an old copy or nothing.
+        let Some(chroot) = own_path(&chroot, &self.places.mounts) else {
+            return Ok(false);
+        };
+        let mut paths = self.settings.paths().chain([self.places.file.as_path()]);
+        Ok(paths.all(|path| path.starts_with(&chroot)))
     }
 
     /// Makes the wildcard above each of the `names` again, which links an old Unbound's new zones to it. That would cut

@@ -3,7 +3,7 @@
 use findings::faults::resolver::Difference;
 use std::io::{self, Read as _, Write as _};
 use std::os::unix::net::UnixStream;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Why Unbound has not performed a command, or only in part.
@@ -71,12 +71,15 @@ impl Version {
     }
 }
 
-/// Makes Unbound read its files again, and keep its cache. Returns false for a version before 1.17.1, which cannot do
-/// that, and in a chroot, which may have an old copy of the files.
+/// The directory to which Unbound has confined itself, if any.
+pub(super) fn chroot(socket: &Path) -> Result<Option<PathBuf>, Error> {
+    let reply = ask(socket, "get_option chroot")?;
+    let path = reply.trim();
+    Ok((!path.is_empty()).then(|| path.into()))
+}
+
+/// Makes Unbound read its files again, and keep its cache. Returns false for a version before 1.17.1, which cannot do that.
 pub(super) fn reload(socket: &Path) -> Result<bool, Error> {
-    if !ask(socket, "get_option chroot")?.trim().is_empty() {
-        return Ok(false);
-    }
     Ok(ask(socket, "reload_keep_cache")?.trim() == "ok")
 }
 

@@ -219,6 +219,16 @@ impl Settings {
     }
 }
 
+/// Where the node has an absolute `path` of Unbound; `None` if that is in the image of a container.
+pub(super) fn own_path(path: &Path, mounts: &MountedPaths) -> Option<PathBuf> {
+    if mounts.is_empty() {
+        return Some(path.to_owned());
+    }
+    // A path is sorted after those above it.
+    let mut innermost_first = mounts.iter().rev();
+    innermost_first.find_map(|(place, own)| moved(path, place, own))
+}
+
 /// The labels from the top, each with a dot. So the names below a name begin with its text.
 fn reversed(name: &str) -> String {
     name.rsplit('.').flat_map(|label| [label, "."]).collect()
@@ -370,11 +380,7 @@ impl<'a> Reader<'a> {
         let own = if self.mounts.is_empty() || pattern.is_relative() {
             self.directory.map(|directory| directory.join(pattern))
         } else {
-            // A path is sorted after those above it.
-            self.mounts
-                .iter()
-                .rev()
-                .find_map(|(place, own)| moved(pattern, place, own))
+            own_path(pattern, &self.mounts)
         };
         let Some(own) = own else {
             return;
