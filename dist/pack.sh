@@ -210,7 +210,8 @@ License: MIT OR Apache-2.0
 Section: net
 Description: $summary
 END
-    install -m 755 dist/openwrt/postinst dist/openwrt/prerm "$ipk/control"
+    install -m 755 dist/openwrt/preinst dist/openwrt/postinst dist/openwrt/prerm "$ipk/control"
+    sed '1r dist/unfinished-migration.sh' dist/openwrt/preinst >"$ipk/control/preinst"
     sed '1r dist/withdraw.sh' dist/openwrt/postinst >"$ipk/control/postinst"
     sed '1r dist/withdraw.sh' dist/openwrt/prerm >"$ipk/control/prerm"
     echo 2.0 >"$ipk/package/debian-binary"

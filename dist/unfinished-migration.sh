@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Only `migrate` of versions up to 0.10 can end a migration. The .deb package contains these lines, and install.sh reads them.
+# Only `migrate` of versions up to 0.10 can end a migration. The .deb and .ipk packages contain these lines, and install.sh reads them.
 
 # refuse_unfinished_migration PROGRAM: fails if the installed PROGRAM has a migration to end.
 refuse_unfinished_migration() {

@@ -10,6 +10,8 @@ use std::fs;
 const COMPLETED: &[u8] = include_bytes!("migration/0.7.0-completed.tar.gz");
 const INTERRUPTED: &[u8] = include_bytes!("migration/0.7.0-interrupted.tar.gz");
 
+const OPENWRT: &str = include_str!("../../dist/openwrt/preinst");
+
 const JOURNAL: &str = "/etc/router-hosts/migration/resolver.json";
 const ANSWERS: &str = "dig @127.0.0.1 +short nas.lan A tv.lan A note.lan TXT -x 192.168.1.8";
 const EXPECTED: &str = "192.168.1.8 192.168.1.7 \"hello\" nas.lan.";
@@ -41,6 +43,15 @@ fn an_unfinished_migration_stops_the_upgrade_only_if_the_installed_binary_can_en
         "mv {JOURNAL} /etc/router-hosts/migration/router-gw.json"
     ));
     machine.fails(&preinst("true"), &["`true migrate --router gw`"]);
+
+    // opkg has stopped the node by then, and the printed command needs it.
+    machine.run(
+        "mkdir -p /etc/init.d; echo 'echo $1 >>/run/init-calls' >/etc/init.d/router-hosts
+        echo false >/etc/init.d/router-hosts-vip; chmod +x /etc/init.d/router-hosts*",
+    );
+    machine.fails(&upgrade_script(OPENWRT, "true"), &["`true migrate"]);
+    assert_eq!(machine.run("cat /run/init-calls"), "enabled\nstart\n");
+    machine.run(&upgrade_script(OPENWRT, "false"));
 }
 
 #[test]
@@ -86,9 +97,12 @@ fn unpacked(archive: &[u8]) -> Machine {
 
 /// The script before an upgrade of the .deb package, with `program` as the installed binary.
 fn preinst(program: &str) -> String {
+    upgrade_script(include_str!("../../dist/debian/preinst"), program)
+}
+
+fn upgrade_script(preinst: &str, program: &str) -> String {
     let functions = include_str!("../../dist/unfinished-migration.sh");
-    let script =
-        include_str!("../../dist/debian/preinst").replace("/usr/bin/router-hosts", program);
+    let script = preinst.replace("/usr/bin/router-hosts", program);
     format!("cat >/run/preinst <<'END'\n{functions}{script}END\nsh /run/preinst upgrade")
 }
 
