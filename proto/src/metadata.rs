@@ -41,9 +41,9 @@ pub const NEEDLESS_CLAIMS: &str = "router-hosts-needless-claims";
 pub const APPLIED: &str = "router-hosts-applied";
 /// The name of the answering node.
 pub const NODE: &str = "router-hosts-node";
-/// In answers to streams of appends: the node accepts an empty message as a repetition of the last heartbeat.
+/// In answers to streams of appends: the node accepts an empty message as a repetition of the last heartbeat. Only 0.10 reads it.
 pub const ACCEPTS_REPEATS: &str = "router-hosts-accepts-repeats";
-/// In answers to forwarded commands: the node reads further commands from the stream.
+/// In answers to forwarded commands: the node reads further commands from the stream. Only 0.10 reads it.
 pub const ACCEPTS_MORE: &str = "router-hosts-accepts-more";
 
 /// A key in the `ErrorInfo` of an error: the name whose present use is the cause.

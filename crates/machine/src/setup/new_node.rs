@@ -149,8 +149,8 @@ const NO_MAJORITY: &str = "start the other nodes, and run the command again. If 
     it held the tiebreaker, run `router-hosts cluster recover` on one of them, and invite this machine again";
 
 /// The same for two nodes without a third vote.
-const NO_MAJORITY_OF_TWO: &str = "run `router-hosts cluster continue` on the other node, and then this command again. If that \
-    node has version 0.8 or earlier, run `router-hosts cluster recover` there, which prints a `join` command";
+const NO_MAJORITY_OF_TWO: &str =
+    "run `router-hosts cluster continue` on the other node, and then this command again";
 
 /// The failure for a configuration with which a node cannot join again.
 fn cannot_rejoin(error: ConfigError) -> Failure {

@@ -45,14 +45,6 @@ pub struct Formation {
     marker: Mutex<()>,
 }
 
-/// What the other initial members have answered.
-struct Others {
-    /// All answer, and none has a log.
-    are_empty: bool,
-    /// Those that answer accept a new lineage.
-    accept_lineage: bool,
-}
-
 /// Pause between two rounds of requests to the other nodes.
 const ROUND: Duration = Duration::from_millis(100);
 
@@ -163,17 +155,15 @@ impl Formation {
         initial: &[InitialMember],
         new: ClusterId,
     ) -> Result<(), FormationError> {
-        let Peer { cluster, node: own } = own;
+        let own = own.node;
         let first = initial.first().is_some_and(|member| member.id == own);
         let mut last_logged = BTreeMap::new();
         while !self.is_initialized() {
-            let others = self.others(own, initial, &mut last_logged).await?;
-            let lineage = match others.accept_lineage {
-                true => self.peers.lineage().unwrap_or(new),
-                // An earlier version knows only the id of the cluster.
-                false => cluster,
-            };
-            if first && others.are_empty && self.all_prepared(own, initial, lineage).await? {
+            let are_empty = self
+                .are_others_empty(own, initial, &mut last_logged)
+                .await?;
+            let lineage = self.peers.lineage().unwrap_or(new);
+            if first && are_empty && self.all_prepared(own, initial, lineage).await? {
                 self.initialize(initial).await?;
                 break;
             }
@@ -182,18 +172,15 @@ impl Formation {
         self.prepare(None)
     }
 
-    /// Asks every other member for its state. `last_logged` has the time of the last log line for each node that did not
+    /// Whether all other members answer, and none has a log. `last_logged` has the time of the last log line for each node that did not
     /// answer.
-    async fn others(
+    async fn are_others_empty(
         &self,
         own: u64,
         initial: &[InitialMember],
         last_logged: &mut BTreeMap<u64, Instant>,
-    ) -> Result<Others, FormationError> {
-        let mut others = Others {
-            are_empty: true,
-            accept_lineage: true,
-        };
+    ) -> Result<bool, FormationError> {
+        let mut are_empty = true;
         for InitialMember { id, name, .. } in initial.iter().filter(|member| member.id != own) {
             match self.peers.status(*id, Instant::now() + ANSWER_TIME).await {
                 // A node is initialized only after this node has written its marker. With neither marker nor log, this
@@ -209,8 +196,7 @@ impl Formation {
                         // The first entry names this node. If it was removed since then, the next answer says so.
                         self.peers.set_member_since(0);
                     }
-                    others.are_empty &= !status.initialized;
-                    others.accept_lineage &= status.accepts_lineage;
+                    are_empty &= !status.initialized;
                 }
                 Err(error) => {
                     if last_logged
@@ -220,11 +206,11 @@ impl Formation {
                         last_logged.insert(*id, Instant::now());
                         tracing::info!(node = %name, %error, "waiting for another initial member");
                     }
-                    others.are_empty = false;
+                    are_empty = false;
                 }
             }
         }
-        Ok(others)
+        Ok(are_empty)
     }
 
     /// Requests that every member writes its marker with this lineage, after this node has written its own. Returns whether

@@ -10,7 +10,6 @@ use super::{Peer, Purpose};
 use crate::limits;
 use bytes::Bytes;
 use openraft::errors::{NetworkError, Unreachable};
-use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::{Envelope, Reply, Route};
 use raft_store::raft::{AppendEntriesRequest, AppendResult, RaftLogId, TypeConfig};
 use raft_store::record;
@@ -32,8 +31,6 @@ pub(super) struct Appends {
     answer_timeout: Duration,
     requests: mpsc::Sender<Envelope>,
     replies: Streaming<Reply>,
-    /// Whether the peer accepts an empty message as a repetition of the last heartbeat.
-    accepts_repeats: bool,
     /// The body of the last message if that was a heartbeat; otherwise empty.
     last_heartbeat: Bytes,
     unanswered: VecDeque<Sent>,
@@ -87,7 +84,6 @@ impl Appends {
             purpose,
             answer_timeout,
             requests,
-            accepts_repeats: replies.metadata().contains_key(ACCEPTS_REPEATS),
             replies: replies.into_inner(),
             last_heartbeat,
             unanswered_bytes: sent.bytes,
@@ -116,7 +112,8 @@ impl Appends {
     pub(super) fn send(&mut self, request: &AppendEntriesRequest) -> Rpc<()> {
         let (sent, mut envelope) = sealed(request, &self.route, self.answer_timeout);
         let heartbeat = heartbeat(request, &envelope);
-        if self.accepts_repeats && !heartbeat.is_empty() && heartbeat == self.last_heartbeat {
+        // An empty message repeats the last heartbeat.
+        if !heartbeat.is_empty() && heartbeat == self.last_heartbeat {
             envelope = Envelope::default();
         }
         self.last_heartbeat = heartbeat;

@@ -1,7 +1,7 @@
 //! Forwards commands to the leader, over streams that are used again.
 //!
 //! A stream carries one command at a time, so an error or a caller that gives up ends only that command, as it would end a
-//! call. A further command on a stream costs one frame in each direction. A leader of version 0.3 or earlier reads only one.
+//! call. A further command on a stream costs one frame in each direction.
 
 use super::calls::with_timeout;
 use super::{CallError, Peers, Purpose};
@@ -11,7 +11,6 @@ use bytes::Bytes;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use hosts::Revision;
 use parking_lot::Mutex;
-use proto::metadata::ACCEPTS_MORE;
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{ForwardHead, ForwardRequest, Reply};
 use std::sync::Arc;
@@ -105,7 +104,6 @@ async fn exchange(
             let further = ReceiverStream::new(further).flat_map(stream::iter);
             let all = stream::iter(messages).chain(further);
             let response = client.forward(with_timeout(all, timeout)).await?;
-            let streams = streams.filter(|_| response.metadata().contains_key(ACCEPTS_MORE));
             Stream {
                 commands,
                 replies: response.into_inner(),
