@@ -127,7 +127,7 @@ dhcp-range=fd00::101,fd00::199
 
 const OWN_ENTRIES: &str = "cname=mobile.lan,phone.lan
 dhcp-host=00:00:5e:00:53:05,192.168.1.5,proxmox
-dhcp-host=02:00:00:00:00:11,192.168.1.11,attic
+dhcp-host=02:00:00:00:00:11,192.168.1.11
 ";
 
 const LEASES: &str = "0 00:00:5e:00:53:01 192.168.1.120 camera *

@@ -27,8 +27,6 @@ mod uci_return;
 mod uci_sections;
 mod unread;
 
-use std::collections::BTreeMap;
-
 use derive_more::Display;
 use dnsmasq::files;
 use hosts::Address;
@@ -39,7 +37,7 @@ use crate::readers::limits::RECORD_CHARS_MAX;
 pub(crate) use commenting::MARK;
 pub use commenting::is_statement;
 pub use disabling::{DisabledGroup, Disabling, EntryGroups};
-use item::Items;
+use item::Item;
 pub use loopback::loopback_entries;
 pub use own_rows::{OwnRow, OwnRows, own_rows};
 pub use uci_return::{
@@ -223,17 +221,15 @@ impl Unreadable {
     }
 }
 
-fn remarks(items: &Items<'_>, reasons: &BTreeMap<u32, String>) -> Vec<Remark> {
-    let remark = |(number, why): (&u32, &String)| {
-        let item = items.get(*number)?;
-        Some(Remark {
+impl Remark {
+    fn of(item: &Item<'_>, why: String) -> Self {
+        Self {
             path: item.file.path.clone(),
             line: *item.lines.start(),
             text: shown(&item.text),
-            why: why.clone(),
-        })
-    };
-    reasons.iter().filter_map(remark).collect()
+            why,
+        }
+    }
 }
 
 /// An entry for a terminal: shortened, and without control characters.

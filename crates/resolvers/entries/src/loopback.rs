@@ -6,7 +6,7 @@ use hosts::Hostname;
 use hosts_formats::hosts_file;
 
 use super::item::{EntryKind, Form, Item, line_items};
-use super::{Remark, SettingsFile, shown};
+use super::{Remark, SettingsFile};
 
 /// The entries with a loopback address in a `file` of dnsmasq or Unbound, unless it is a block list. The usual lines for
 /// `localhost`, and Debian's line for the name of the machine, are left out.
@@ -22,12 +22,8 @@ pub fn loopback_entries(file: &SettingsFile) -> Vec<Remark> {
             && item.addresses().any(|address| address.is_loopback())
             && !is_usual(item)
     });
-    let remark = |item: &Item<'_>| Remark {
-        path: file.path.clone(),
-        line: *item.lines.start(),
-        text: shown(&item.text),
-        why: "a loopback address blocks a name, or concerns only one machine".to_owned(),
-    };
+    let why = "a loopback address blocks a name, or concerns only one machine";
+    let remark = |item: &Item<'_>| Remark::of(item, why.to_owned());
     items.iter().map(remark).collect()
 }
 

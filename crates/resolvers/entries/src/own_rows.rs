@@ -1,11 +1,11 @@
 //! The rows that the entries of a resolver stand for by themselves, for a cluster that follows them (ADR 86).
 
-use hosts::HostFields;
+use hosts::{Address, HostFields};
 
 use super::groups::Groups;
 use super::item::{EntryKind, Items};
 use super::reading::Reading;
-use super::{Cluster, Remark, SettingsFile, Unreadable, remarks, unread_sources};
+use super::{Cluster, Remark, SettingsFile, Unreadable, unread_sources};
 
 /// The entries of a resolver, converted for an empty cluster. So a CNAME is an alias only of a host in the same files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -16,6 +16,8 @@ pub struct OwnRows {
     /// A static lease without an address is not listed either: its name reaches the other resolvers with its lease.
     /// The [`unread_sources`] come last.
     pub local: Vec<Remark>,
+    /// The static leases that no row replaces, each with its address. They are not in `local`.
+    pub local_leases: Vec<(Address, Remark)>,
 }
 
 /// A row, with the place of its first entry.
@@ -51,17 +53,30 @@ pub fn own_rows(files: &[SettingsFile]) -> Result<OwnRows, Unreadable> {
         });
     }
 
-    reading.kept.retain(|number, _| {
-        items.get(*number).is_some_and(|item| {
-            let reserves_address = reading.serves_dhcp && item.addresses().next().is_some();
-            !item.is_blocking_or_local()
-                && !item.describes_zone()
-                && (reserves_address || item.kind != Some(EntryKind::Lease))
-        })
-    });
-    let mut local = remarks(&items, &reading.kept);
+    let mut local = Vec::new();
+    let mut local_leases = Vec::new();
+    for (number, why) in reading.kept {
+        let Some(item) = items.get(number) else {
+            continue;
+        };
+        if item.is_blocking_or_local() || item.describes_zone() {
+            continue;
+        }
+        let remark = Remark::of(item, why);
+        if item.kind != Some(EntryKind::Lease) {
+            local.push(remark);
+        } else if reading.serves_dhcp
+            && let Some(ip) = item.addresses().next()
+        {
+            local_leases.push((Address::new(ip), remark));
+        }
+    }
     local.extend(unread_sources(files));
-    Ok(OwnRows { rows, local })
+    Ok(OwnRows {
+        rows,
+        local,
+        local_leases,
+    })
 }
 
 #[cfg(test)]

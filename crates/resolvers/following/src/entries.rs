@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dnsmasq::{Key, SYSTEM_HOSTS, Settings};
-use entries::{Syntax, Unreadable, loopback_entries, own_rows};
+use entries::{Remark, Syntax, Unreadable, loopback_entries, own_rows};
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{HostFields, RecordType, Tags};
+use hosts::{Address, HostFields, RecordType, Tags};
 
 mod list;
 
@@ -20,6 +20,8 @@ pub struct Entries {
     pub rows: Vec<Entry>,
     /// The entries that the cluster cannot have.
     pub local: Vec<SkippedEntry>,
+    /// The same for static leases, each with its address.
+    pub local_leases: Vec<(Address, SkippedEntry)>,
     /// The domains in which dnsmasq answers the names of its leases, in lower case.
     pub lease_domains: BTreeSet<String>,
     /// The rows that the next boot removes from the files.
@@ -83,10 +85,14 @@ impl Entries {
 
         let mut local = own.local;
         local.extend(files.iter().flat_map(loopback_entries));
-        for remark in local {
-            let list = by_path.get(remark.path.as_str());
-            let skipped = list.map(|list| list.location.skipped(remark));
-            entries.local.extend(skipped);
+        let skipped = |remark: Remark| {
+            let list = by_path.get(remark.path.as_str())?;
+            Some(list.location.skipped(remark))
+        };
+        entries.local.extend(local.into_iter().filter_map(skipped));
+        for (address, remark) in own.local_leases {
+            let lease = skipped(remark).map(|entry| (address, entry));
+            entries.local_leases.extend(lease);
         }
         for file in files.iter().filter(|file| file.syntax == Syntax::Dnsmasq) {
             let settings = Settings::of_file(&file.text);

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use findings::faults::following::{RepeatedEntry, SkippedEntry};
 use hosts::failover::Site;
 use hosts::{
-    DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName, Tag, Tags,
+    Address, DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName, Tag,
+    Tags,
 };
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +68,8 @@ pub struct Follower<'a> {
     pub memory: &'a Memory,
     /// The transient rows that the files have lacked since the node started. A boot has removed them, and no user.
     pub lost_at_boot: &'a Transient,
+    /// The static leases of these addresses belong into the resolver, because a node needs its own before the cluster runs.
+    pub node_addresses: &'a [Address],
 }
 
 /// What makes the rows of an owner equal to its entries.
@@ -219,6 +222,11 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     plan.edits = edits::accepted(hosts, follower.owner, releases, changes, &mut plan.skipped);
     plan.effect = Effect::of(&plan.edits, hosts);
     plan.skipped.extend(entries.local.iter().cloned());
+    for (address, lease) in &entries.local_leases {
+        if !follower.node_addresses.contains(address) {
+            plan.skipped.push(lease.clone());
+        }
+    }
 
     // An entry that is missing for a moment stays declined.
     if follower.is_settled || follower.occasion != Occasion::Reading {

@@ -15,6 +15,8 @@ use hosts::{
 use crate::Occasion::{Reading, Replacement, Request};
 use crate::{Consent, Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};
 
+const NODE_ADDRESS: &str = "10.0.0.253";
+
 /// A leader with its state.
 #[derive(Default)]
 struct Cluster {
@@ -123,6 +125,7 @@ fn plan_for(
         is_settled: true,
         memory,
         lost_at_boot: &Transient::new(),
+        node_addresses: &[Address::parse(NODE_ADDRESS).unwrap()],
     };
     plan(&entries(options), hosts, follower)
 }
@@ -351,14 +354,28 @@ fn a_static_lease_takes_no_mac_from_another_host_and_own_ones_can_swap() {
 #[test]
 fn a_static_lease_without_a_name_is_reported_unless_dhcp_is_off() {
     let lease = "dhcp-host=00:00:5e:00:53:01,10.0.0.8";
-    assert_eq!(entries(&format!("{DHCP} {lease}")).local.len(), 1);
-    assert_eq!(entries(lease).local, []);
+    assert_eq!(skipped_count(&format!("{DHCP} {lease}")), 1);
+    assert_eq!(skipped_count(lease), 0);
+}
+
+#[test]
+fn the_static_lease_of_a_node_needs_no_name() {
+    let options = format!("{DHCP} dhcp-host=00:00:5e:00:53:01,{NODE_ADDRESS}");
+    assert_eq!(skipped_count(&options), 0);
+}
+
+fn skipped_count(options: &str) -> usize {
+    let owner = Owner::of_resolver("a");
+    let hosts = Projection::default();
+    let plan = plan_for(&owner, options, &hosts, Reading, &Memory::default());
+    plan.skipped.len()
 }
 
 #[test]
 fn a_static_lease_without_an_address_is_not_reported() {
-    let found = entries(&format!("{DHCP} dhcp-host=00:00:5e:00:53:01,desk"));
-    assert!(found.rows.is_empty() && found.local.is_empty(), "{found:?}");
+    let options = format!("{DHCP} dhcp-host=00:00:5e:00:53:01,desk");
+    assert_eq!(entries(&options).rows, []);
+    assert_eq!(skipped_count(&options), 0);
 }
 
 #[test]
@@ -522,6 +539,7 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
             occasion: Reading,
             memory: &memory,
             lost_at_boot: &lost_at_boot,
+            node_addresses: &[],
         };
         let planned = plan(&entries, &cluster.hosts, follower);
         let since = cluster.hosts.revision();

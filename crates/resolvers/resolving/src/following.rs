@@ -23,6 +23,7 @@ mod writer;
 
 use std::collections::BTreeMap;
 use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -30,7 +31,7 @@ use cluster::Handles;
 use cluster::forward::{Forwarder, WriteError};
 use cluster::network::Network;
 use cluster::reads::Reads;
-use hosts::{Command, HostEdit, Origin, Owner, Revision};
+use hosts::{Address, Command, HostEdit, Origin, Owner, Revision};
 use node_config::config::Config;
 use proto::cluster::FollowedResolver;
 use raft_store::disk::Disk;
@@ -69,6 +70,13 @@ pub struct Followers {
 pub fn begin_again(config: &Config, router: Option<&str>) -> io::Result<()> {
     let owner = router.map_or_else(|| Owner::of_resolver(&config.name), Owner::of_router);
     state::add_request(&config.data_dir, &owner)
+}
+
+/// The addresses of the members, apart from those that have a host name instead.
+pub(crate) fn node_addresses(handles: &Handles) -> Vec<Address> {
+    let nodes = handles.members.nodes().into_values();
+    let sockets = nodes.filter_map(|node| node.address.parse::<SocketAddr>().ok());
+    sockets.map(|socket| Address::new(socket.ip())).collect()
 }
 
 impl Followers {

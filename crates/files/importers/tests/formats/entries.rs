@@ -41,9 +41,11 @@ pub(crate) fn moved_files(files: &[SettingsFile]) -> Moved {
     }
 
     let own = own_rows(files).unwrap();
+    let mut local = own.local;
+    local.extend(own.local_leases.into_iter().map(|(_, remark)| remark));
     Moved {
         rows: own.rows.into_iter().map(|row| row.fields).collect(),
-        local: own.local,
+        local,
         edits: disabling.edits,
     }
 }

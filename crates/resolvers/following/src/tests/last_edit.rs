@@ -75,6 +75,7 @@ impl Resolver {
             is_settled: true,
             memory: &self.memory,
             lost_at_boot: &Transient::new(),
+            node_addresses: &[],
         };
         let options = format!("{DHCP} {}", self.lines.join(" "));
         plan(&entries(&options), &cluster.hosts, follower)

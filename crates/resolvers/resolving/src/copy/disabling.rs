@@ -4,7 +4,7 @@
 //! for its record, and dnsmasq never has a CNAME twice. `crates/resolvers/resolver-control/receiver/disable.sh` is the other side.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -259,13 +259,11 @@ impl Survey {
             GENERATED_PATH.clone_into(&mut file.path);
         }
 
-        let nodes = handles.members.nodes().into_values();
-        let sockets = nodes.filter_map(|node| node.address.parse::<SocketAddr>().ok());
         Self {
             listing,
             context,
             keeps_leases: !state.reserves,
-            node_addresses: sockets.map(|socket| Address::new(socket.ip())).collect(),
+            node_addresses: crate::following::node_addresses(handles),
             source: Arc::clone(source),
             taken: Instant::now(),
         }

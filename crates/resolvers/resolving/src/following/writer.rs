@@ -20,12 +20,12 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::Followers;
 use super::due::{DueCheck, NotLoaded};
 use super::readings::{JobState, Reading, Readings};
 use super::report::{Moves, Round};
 use super::state::{self, State};
 use super::view::OwnView;
+use super::{Followers, node_addresses};
 use crate::state_file::{FileError, StateFile};
 
 /// A followed resolver.
@@ -303,6 +303,7 @@ impl Writer {
         let memory = memory.clone();
         let lost_at_boot = self.lost_at_boot.clone();
         let consent = self.job.borrow().consent.clone();
+        let node_addresses = node_addresses(&self.node.handles);
         let plan = move || {
             let follower = Follower {
                 owner: &owner,
@@ -312,6 +313,7 @@ impl Writer {
                 is_settled,
                 memory: &memory,
                 lost_at_boot: &lost_at_boot,
+                node_addresses: &node_addresses,
             };
             following::plan(&entries, &hosts, follower)
         };
