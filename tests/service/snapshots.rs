@@ -356,18 +356,25 @@ async fn an_invalid_snapshot_call_is_refused_with_its_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn snapshots_are_listed_from_the_newest_and_the_oldest_is_deleted_at_the_limit() {
+async fn snapshots_are_listed_from_the_newest_and_another_one_is_refused_at_the_limit() {
     let mut cluster = Cluster::planned(1);
     cluster.configure("[snapshots]\nmax_count = 3\n");
     cluster.start(1);
     cluster.until_ready(1).await;
     let client = &mut cluster.editor(1);
     let mut made = Vec::new();
-    for n in 0..4 {
+    for n in 0..3 {
         made.push(create(client, &format!("s{n}")).await);
     }
     made.reverse();
-    assert_eq!(ids(client).await, made[..3], "the oldest was not deleted");
+    let another = client.create_snapshot(v1::CreateSnapshotRequest::default());
+    refused(
+        another.await,
+        Code::ResourceExhausted,
+        "TOO_MANY_SNAPSHOTS",
+        &["3"],
+    );
+    assert_eq!(ids(client).await, made);
     let page = |limit, offset| {
         let mut client = client.clone();
         async move {
@@ -381,7 +388,7 @@ async fn snapshots_are_listed_from_the_newest_and_the_oldest_is_deleted_at_the_l
     assert_eq!(page(2, 1).await, made[1..3]);
     assert_eq!(page(0, 2).await, made[2..3]);
     assert_eq!(page(u32::MAX, u32::MAX).await, [""; 0]);
-    // The target of the rollback is kept; another old snapshot is deleted for the backup.
+    // The backup of a rollback does not count.
     added(client, "10.0.0.7", "nas.lan").await;
     let back = roll_back(client, &made[2]).await.unwrap().into_inner();
     let mut left = ids(client).await;
@@ -393,7 +400,7 @@ async fn snapshots_are_listed_from_the_newest_and_the_oldest_is_deleted_at_the_l
         made[2].clone(),
     ];
     expected.sort();
-    assert_eq!(left, expected, "three snapshots and the target");
+    assert_eq!(left, expected, "three snapshots and the backup");
     cluster.end().await;
 }
 

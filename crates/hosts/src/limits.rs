@@ -132,7 +132,10 @@ pub const LABEL_CHARS_MAX: usize = 64;
 /// Upper limit of named snapshots for any configuration: three a day for a year. Some lookups scan all of them.
 pub const SNAPSHOTS_MAX: usize = 1000;
 
-/// Default maximum of named snapshots: a new one replaces the oldest.
+/// Upper limit of the snapshots of users. It leaves room for the scheduled ones, and for a rollback to an automatic one.
+pub const USER_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX - SCHEDULED_SNAPSHOTS_KEPT - 2;
+
+/// Default maximum of the snapshots of users, and of the automatic ones before changes.
 pub const SNAPSHOTS_KEPT: usize = 50;
 
 /// Scheduled snapshots, beside the others: two weeks of daily ones.
@@ -146,7 +149,7 @@ pub const SNAPSHOT_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// with 64 MB.
 pub const SNAPSHOT_BYTES_KEPT: usize = 16 * 1024 * 1024;
 
-/// Default age at which named snapshots are deleted: 30 days.
+/// Default age at which automatic snapshots are deleted: 30 days.
 pub const SNAPSHOT_AGE_KEPT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// Upper limit of changes in the history for any configuration. Each needs its request, so there cannot be more than in

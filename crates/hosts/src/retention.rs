@@ -4,26 +4,26 @@
 
 use std::time::Duration;
 
-use crate::change::{DropReason, Event};
+use crate::change::{DropReason, Event, Rejection};
 use crate::limits::{
     HISTORY_AGE_KEPT, HISTORY_BYTES_KEPT, HISTORY_CHANGES_KEPT, SCHEDULED_SNAPSHOTS_KEPT,
-    SNAPSHOT_AGE_KEPT, SNAPSHOT_BYTES_KEPT, SNAPSHOTS_KEPT, SNAPSHOTS_MAX,
+    SNAPSHOT_AGE_KEPT, SNAPSHOT_BYTES_KEPT, SNAPSHOTS_KEPT, SNAPSHOTS_MAX, USER_SNAPSHOTS_MAX,
 };
 use crate::projection::Projection;
-use crate::snapshot::{Snapshot, SnapshotId, limit};
+use crate::snapshot::{Label, Snapshot, SnapshotId, limit};
 use crate::value::Timestamp;
 
 /// The retention of a leader. Defaults: 50 snapshots or 16 MiB of them for 30 days, and 10,000 changes or 4 MiB of them
 /// for 90 days.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub struct Retention {
-    /// The maximum of snapshots after another one is created: 1–1000. The target of a rollback and scheduled
-    /// snapshots are not counted.
+    /// The maximum of snapshots that users have created: 1–1000. Beside them, as many automatic ones are kept, not
+    /// counting the target of a rollback and scheduled snapshots.
     pub snapshots_max: usize,
-    /// Older snapshots are deleted when another one is created.
+    /// Older automatic snapshots are deleted when another snapshot is created.
     pub snapshot_age_max: Duration,
-    /// The maximum size of all snapshots in memory in bytes, up to 1 GiB. Older snapshots are deleted when a change
-    /// exceeds it. The newest snapshot is kept whatever its size, and the others may always take half of the limit.
+    /// The maximum size of all snapshots in memory in bytes, up to 1 GiB. Older automatic snapshots are deleted when a
+    /// change exceeds it. While those of users exceed it by themselves, users cannot create another one.
     pub snapshots_bytes_max: usize,
     /// The maximum of changes in the history, 1–16,384. The oldest are removed by new ones; concurrent changes may
     /// exceed it temporarily.
@@ -48,23 +48,39 @@ impl Default for Retention {
 }
 
 impl Retention {
-    /// Events that delete the snapshots that exceed the limits when another one is created at `now`, the oldest first.
-    /// `needed` is kept, and so are scheduled snapshots, which have a limit of their own.
+    /// Checks that a user may create another snapshot. No snapshot of a user is deleted to make room for it.
+    pub(crate) fn check_snapshot_room(&self, hosts: &Projection) -> Result<(), Rejection> {
+        let of_users = || hosts.snapshots().filter(|one| !one.is_automatic());
+        let count = of_users().count();
+        let bytes = of_users().map(|one| hosts.kept_snapshots().bytes_of(one));
+        let mut limit = self.snapshots_max.clamp(1, USER_SNAPSHOTS_MAX);
+        if bytes.sum::<usize>() > self.snapshots_bytes_max {
+            limit = limit.min(count);
+        }
+        if count >= limit {
+            return Err(Rejection::TooManySnapshots { limit });
+        }
+        Ok(())
+    }
+
+    /// Events that delete the automatic snapshots that exceed the limits when one with `trigger` is created at `now`, the
+    /// oldest first. `needed` is kept, and so are scheduled snapshots, which have a limit of their own.
     pub(crate) fn retire_snapshots(
         &self,
         hosts: &Projection,
+        trigger: &Label,
         now: Option<Timestamp>,
         needed: Option<SnapshotId>,
     ) -> Vec<Event> {
-        let spared = |snapshot: &Snapshot| Some(snapshot.id) == needed || snapshot.is_scheduled();
-        let there = hosts.snapshots().filter(|s| !spared(s)).count();
-        let all = hosts.snapshots_len();
-        let too_many = (there + 1)
+        let unscheduled = || hosts.snapshots().filter(|one| !one.is_scheduled());
+        let expiring = || unscheduled().filter(|one| one.is_automatic() && Some(one.id) != needed);
+        let automatic = expiring().count() + usize::from(trigger.is_before_change());
+        let all = unscheduled().count() + 1 + SCHEDULED_SNAPSHOTS_KEPT;
+        let too_many = automatic
             .saturating_sub(self.snapshots_max.max(1))
-            .max((all + 1).saturating_sub(SNAPSHOTS_MAX));
+            .max(all.saturating_sub(SNAPSHOTS_MAX));
         let too_old = |snapshot: &Snapshot| is_older(snapshot.created, now, self.snapshot_age_max);
-        let others = hosts.snapshots().filter(|snapshot| !spared(snapshot));
-        others
+        expiring()
             .enumerate()
             .filter(|(place, snapshot)| *place < too_many || too_old(snapshot))
             .map(|(_, snapshot)| retired(snapshot.id))

@@ -30,6 +30,8 @@ use crate::value::{Actor, Revision, Timestamp, ulid_type};
 pub(crate) const MANUAL: &str = "manual";
 /// The trigger of the snapshot that a rollback makes.
 pub(crate) const BEFORE_ROLLBACK: &str = "pre-rollback";
+/// The trigger of the snapshot before an `apply` that is too large for an undo.
+pub(crate) const BEFORE_APPLY: &str = "pre-apply";
 
 /// A named snapshot, without its hosts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -38,7 +40,7 @@ pub struct Snapshot {
     pub id: SnapshotId,
     /// The name given by the user; it need not be unique.
     pub name: Option<Label>,
-    /// Why it was created: `manual`, `pre-rollback`, `scheduled`, or a text of the caller.
+    /// Why it was created: `manual`, `pre-rollback`, `pre-apply`, `scheduled`, or a text of the caller.
     pub trigger: Label,
     /// When it was created.
     pub created: Timestamp,
@@ -49,6 +51,13 @@ pub struct Snapshot {
     pub revision: Revision,
     /// How many hosts it contains, disabled ones included.
     pub hosts: u32,
+}
+
+impl Snapshot {
+    /// Whether the product has created it by itself. Only such snapshots expire.
+    pub(crate) fn is_automatic(&self) -> bool {
+        self.trigger.is_before_change() || self.is_scheduled()
+    }
 }
 
 ulid_type! {

@@ -108,7 +108,9 @@ impl NodeClient {
                 Ok(Response::Acknowledged { revision, effect })
             }
             CallKind::CreateSnapshot { name, .. } => {
-                let (name, trigger) = (name.clone(), None);
+                // Only automatic snapshots expire, and are never refused.
+                let trigger = Some(hosts::Label::before_apply());
+                let name = name.clone();
                 let message = v1::CreateSnapshotRequest::from(&CreateSnapshot { name, trigger });
                 let answer = client.create_snapshot(attempt.of(id, message)).await?;
                 let revision = index(answer.metadata(), REVISION)?;

@@ -42,7 +42,7 @@ impl Lab {
         lab.restart(SETTLING_TIME).await;
         lab.add("guest.lan", 1).await;
         lab.until_names_are(&["lodger.lan"]).await;
-        assert_eq!(lab.snapshot().await, ["manual"; 3]);
+        assert_eq!(lab.snapshot().await, ["pre-apply"; 3]);
         assert_eq!(lab.changes().await[0].previous, 0);
         lab
     }
@@ -72,9 +72,13 @@ impl Lab {
         until(async || hosts.add_host(request.clone()).await.is_ok()).await;
     }
 
-    /// Creates a snapshot, and returns the triggers of all.
+    /// Creates a snapshot that expires, and returns the triggers of all.
     async fn snapshot(&self) -> Vec<String> {
-        let (mut hosts, request) = (self.cluster.editor(1), v1::CreateSnapshotRequest::default);
+        let mut hosts = self.cluster.editor(1);
+        let request = || v1::CreateSnapshotRequest {
+            trigger: "pre-apply".to_owned(),
+            ..Default::default()
+        };
         until(async || hosts.create_snapshot(request()).await.is_ok()).await;
         self.triggers().await
     }

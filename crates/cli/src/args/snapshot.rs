@@ -109,8 +109,9 @@ fn trigger(text: &str) -> Result<Label, InvalidText> {
 }
 
 const CREATE_HELP: &str = "\
-A snapshot stores only the hosts that change later. The cluster deletes older ones by
-the leader's [snapshots] max_count (50), max_bytes (16 MiB) and max_age (30 days).
+A snapshot stores only the hosts that change later, and stays until you delete it. The
+command fails once your snapshots have reached the leader's [snapshots] max_count (50)
+or max_bytes (16 MiB).
 
 Example:
   router-hosts snapshot create --name 'before the move'";

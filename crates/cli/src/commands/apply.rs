@@ -245,7 +245,7 @@ impl<'a> Planned<'a> {
         let name = Label::parse("name", &format!("before apply {}", self.file.owner));
         let snapshot = CreateSnapshot {
             name: Some(name.expect("an owner fits into a label")),
-            trigger: None,
+            trigger: Some(Label::before_apply()),
         };
         let request = Request::new(key.part("snapshot")?, Wait::Committed);
         let created = client.create_snapshot(&snapshot, &request).await;

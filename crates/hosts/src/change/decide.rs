@@ -224,9 +224,13 @@ fn draft(
         Command::CreateSnapshot { name, trigger } => {
             let id = new_snapshot_id(hosts, stamp);
             let trigger = trigger.clone().unwrap_or_else(|| Label::own(MANUAL));
-            let mut events = match is_scheduled(&trigger, &stamp.by) {
-                true => retire_scheduled(hosts),
-                false => retention.retire_snapshots(hosts, stamp.settled_time(), None),
+            let mut events = if is_scheduled(&trigger, &stamp.by) {
+                retire_scheduled(hosts)
+            } else {
+                if !trigger.is_before_change() {
+                    retention.check_snapshot_room(hosts)?;
+                }
+                retention.retire_snapshots(hosts, &trigger, stamp.settled_time(), None)
             };
             events.push(Event::SnapshotCreated {
                 id,

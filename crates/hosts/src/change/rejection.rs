@@ -66,8 +66,10 @@ pub enum Rejection {
     /// There already is a snapshot with this id, or of the same change.
     #[error("snapshot {id} already exists")]
     SnapshotTaken { id: SnapshotId },
-    /// There would be too many snapshots.
-    #[error("there would be more than {limit} snapshots")]
+    /// There would be too many snapshots, or those of users are too large for another one.
+    #[error(
+        "there is no room for another snapshot: the limits of their number and size permit {limit}"
+    )]
     TooManySnapshots { limit: usize },
     /// Another change was applied after a rollback was decided or an import was previewed.
     #[error(

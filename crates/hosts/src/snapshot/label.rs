@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::limits::LABEL_CHARS_MAX;
+use crate::snapshot::{BEFORE_APPLY, BEFORE_ROLLBACK};
 use crate::value::{InvalidText, TextFault, breaks_a_line};
 
 /// The name or trigger of a snapshot: 1–64 characters on one line, without control characters.
@@ -47,6 +48,16 @@ impl Label {
         &self.0
     }
 
+    /// The trigger of the automatic snapshot before a large `apply`.
+    pub fn before_apply() -> Self {
+        Self::own(BEFORE_APPLY)
+    }
+
+    /// Whether it is the trigger of an automatic snapshot before a change.
+    pub(crate) fn is_before_change(&self) -> bool {
+        [BEFORE_ROLLBACK, BEFORE_APPLY].contains(&self.as_str())
+    }
+
     /// A label from this source code, which is valid.
     pub(crate) fn own(text: &'static str) -> Self {
         Self(text.into())
@@ -73,7 +84,8 @@ mod tests {
     fn built_in_labels_are_valid() {
         for own in [
             crate::snapshot::MANUAL,
-            crate::snapshot::BEFORE_ROLLBACK,
+            BEFORE_ROLLBACK,
+            BEFORE_APPLY,
             crate::snapshot::schedule::SCHEDULED,
         ] {
             assert_eq!(Label::parse("trigger", own), Ok(Label::own(own)));

@@ -4,11 +4,8 @@
 //! rollback. They may exceed the limit. Half of it then remains for the others: deleting small ones would free nothing.
 //! If the newest snapshot is a scheduled one, the newest other one stays, too: a schedule must not close a way back.
 //!
-//! Snapshots of rollbacks and of the schedule are deleted before those that users have made. These are only deleted
-//! if they exceed the limit by themselves: importing and rolling back to one several times must not delete it.
-//!
-//! Earlier versions had no such limit. So snapshots that users made with them also stay, until their age or number ends
-//! them.
+//! Only automatic snapshots are deleted for their bytes. Those of users are limited when one is created, and are deleted
+//! only beyond the number of old records that any node can hold.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,8 +15,7 @@ use crate::host::HostId;
 use crate::limits::SNAPSHOT_ROWS_MAX;
 use crate::projection::Projection;
 use crate::snapshot::schedule::SCHEDULED;
-use crate::snapshot::{BEFORE_ROLLBACK, Snapshot, SnapshotId, Snapshots, old_bytes};
-use crate::value::ulid;
+use crate::snapshot::{Snapshot, SnapshotId, Snapshots, old_bytes};
 
 /// The snapshots to delete if all of them would have too many old records after a change with these events, or more
 /// than `bytes_max` bytes of them: first those that free a large part of the limit, then the oldest, and
@@ -52,6 +48,7 @@ pub(crate) fn excess(hosts: &Projection, events: &[Event], bytes_max: usize) -> 
     let much = bytes_max / 4;
     let mut candidates: Vec<Candidate> = others
         .into_iter()
+        .filter(|one| one.is_automatic() || records > most_records)
         .map(|one| Candidate::new(snapshots, one, much))
         .collect();
     // Stable, so the oldest stay first.
@@ -60,12 +57,7 @@ pub(crate) fn excess(hosts: &Projection, events: &[Event], bytes_max: usize) -> 
     });
     let mut deleted = Vec::new();
     for candidate in candidates {
-        let most = if candidate.is_of_user {
-            bytes_max
-        } else {
-            most
-        };
-        if records <= most_records && bytes <= most {
+        if records <= most_records && (bytes <= most || candidate.is_of_user) {
             break;
         }
         records = records.saturating_sub(candidate.records);
@@ -91,7 +83,6 @@ fn partition<'a>(
     hosts: &'a Projection,
     events: &[Event],
 ) -> (Vec<&'a Snapshot>, Vec<&'a Snapshot>) {
-    let level = hosts.position().level;
     let (mut deleted, mut target) = (BTreeSet::new(), None);
     for event in events {
         match event {
@@ -115,18 +106,8 @@ fn partition<'a>(
         _ => false,
     };
     let unscheduled = unscheduled.filter(|_| !events.iter().any(replaces));
-    // The level has a stamp. So has the id, while `created` may be an earlier time of day.
-    let stamp = |one: &Snapshot| one.created.max(ulid::time(one.id.as_u128()));
-    let is_earlier =
-        |one: &Snapshot| is_of_user(one) && level.is_none_or(|level| stamp(one) < level.since);
-    let must_stay =
-        |one: &&Snapshot| [newest, unscheduled, target].contains(&Some(one.id)) || is_earlier(one);
+    let must_stay = |one: &&Snapshot| [newest, unscheduled, target].contains(&Some(one.id));
     kept.into_iter().partition(must_stay)
-}
-
-/// Whether a user has made the snapshot, and not a rollback or the schedule.
-fn is_of_user(snapshot: &Snapshot) -> bool {
-    snapshot.trigger.as_str() != BEFORE_ROLLBACK && !snapshot.is_scheduled()
 }
 
 const fn is_creation(event: &Event) -> bool {
@@ -157,7 +138,7 @@ impl Candidate {
             records: snapshots.records_of(one),
             bytes: if frees_much { freed } else { all },
             frees_much,
-            is_of_user: is_of_user(one),
+            is_of_user: !one.is_automatic(),
         }
     }
 }

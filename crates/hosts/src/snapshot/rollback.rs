@@ -45,11 +45,12 @@ pub(crate) fn roll_back(
     }
     let backup = new_snapshot_id(hosts, stamp);
     counts.backup = Some(backup);
-    let mut events = retention.retire_snapshots(hosts, stamp.settled_time(), Some(to));
+    let trigger = Label::own(BEFORE_ROLLBACK);
+    let mut events = retention.retire_snapshots(hosts, &trigger, stamp.settled_time(), Some(to));
     events.push(Event::SnapshotCreated {
         id: backup,
         name: None,
-        trigger: Label::own(BEFORE_ROLLBACK),
+        trigger,
     });
     events.push(Event::RolledBack {
         to,

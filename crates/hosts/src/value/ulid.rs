@@ -80,11 +80,6 @@ pub(crate) const fn nth(at: Timestamp, seed: u128, n: u32) -> u128 {
     (time << 80) | ((seed & RANDOM_BITS).wrapping_add(n as u128) & RANDOM_BITS)
 }
 
-/// The stamp in a ULID.
-pub(crate) fn time(bits: u128) -> Timestamp {
-    Timestamp::from_millis(u64::try_from(bits >> 80).unwrap_or(u64::MAX))
-}
-
 /// Parses a ULID in either case.
 pub(crate) fn read(text: &str) -> Option<u128> {
     if text.len() != DIGITS {

@@ -13,6 +13,7 @@ use hosts::{
 use proptest::collection::vec;
 use proptest::prelude::*;
 
+use crate::snapshots::automatic;
 use crate::world::{World, row};
 
 /// A random request. Hosts and snapshots are selected by their position among all that ever existed.
@@ -194,10 +195,7 @@ impl Model {
 
     fn create(&mut self) {
         let content = copy(&self.world.hosts);
-        let command = Command::CreateSnapshot {
-            name: None,
-            trigger: None,
-        };
+        let command = automatic();
         let answer = self.run(&command).expect("the retention makes it possible");
         let Outcome::SnapshotCreated(made) = answer.outcome else {
             panic!("not created: {answer:?}");
@@ -441,7 +439,7 @@ proptest! {
             .iter()
             .filter_map(|step| {
                 let command = match step {
-                    Step::Create => Command::CreateSnapshot { name: None, trigger: None },
+                    Step::Create => automatic(),
                     Step::Drop(at) => Command::DeleteSnapshot { id: model.snapshot(*at) },
                     Step::RollBack(at) => Command::RollBack { to: model.snapshot(*at) },
                     Step::Delete(at) => {

@@ -108,10 +108,11 @@ fn fourteen_scheduled_snapshots_are_kept_beside_the_others() {
     assert_eq!(kept(&world)[2..], made[2..]);
     assert_eq!(world.triggers()[0], "first");
 
-    world.create(&two, "third");
-    world.create(&two, "fourth");
-    assert_eq!(kept(&world)[..14], made[2..]);
-    assert_eq!(world.triggers()[14..], ["third", "fourth"]);
+    for _ in 0..3 {
+        world.create(&two, "pre-apply");
+    }
+    assert_eq!(kept(&world)[2..16], made[2..]);
+    assert_eq!(world.triggers()[16..], ["pre-apply"; 2]);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use hosts::{
     Command, ConflictMode, Decision, Event, Outcome, Retention, SnapshotId, decide_within,
 };
 
+use crate::snapshots::automatic;
 use crate::world::{World, delete, row};
 
 /// Hosts of one import. Their old records take 55 kB, and the marks of an older snapshot that they did not exist 13 kB.
@@ -23,12 +24,9 @@ impl World {
         }
     }
 
+    /// Creates an automatic snapshot.
     fn snapshot_within(&mut self, snapshots_bytes_max: usize) -> SnapshotId {
-        let create = Command::CreateSnapshot {
-            name: None,
-            trigger: None,
-        };
-        match self.run_within(snapshots_bytes_max, &create) {
+        match self.run_within(snapshots_bytes_max, &automatic()) {
             Outcome::SnapshotCreated(made) => made.id,
             other => panic!("not made: {other:?}"),
         }
@@ -66,7 +64,7 @@ fn import(round: usize) -> Command {
 fn repeated_imports_and_rollbacks_leave_the_hosts_of_the_last_one() {
     const LIMIT: usize = 80_000;
     let mut world = with_level(true);
-    let target = world.snapshot_within(LIMIT);
+    let target = world.snapshot("").id;
     let mut newest = None;
     for round in 1..=14 {
         world.run_within(LIMIT, &import(round));
@@ -137,7 +135,7 @@ fn repeated_rollbacks_to_a_snapshot_do_not_delete_it() {
     // The marks of the imported hosts take 13 kB of it, and the backup of each rollback more than all.
     const LIMIT: usize = 20_000;
     let mut world = with_level(true);
-    let target = world.snapshot_within(LIMIT);
+    let target = world.snapshot("").id;
     for round in 1..=3 {
         world.run_within(LIMIT, &import(round));
         assert!(world.snapshot_ids().contains(&target), "in round {round}");
@@ -146,20 +144,28 @@ fn repeated_rollbacks_to_a_snapshot_do_not_delete_it() {
 }
 
 #[test]
-fn snapshots_that_users_made_with_an_earlier_version_are_not_deleted_for_their_size() {
+fn the_snapshot_of_a_user_is_not_deleted_for_its_size_and_leaves_no_room_for_another() {
     const LIMIT: usize = 20_000;
-    for (level, stays) in [(false, true), (true, false)] {
-        let mut world = with_level(level);
-        world.run(&import(1)).unwrap();
-        let made = world.snapshot_within(LIMIT);
-        world.delete_all_within(LIMIT);
-        let mut raise = world.change(&Command::AddHost(row("10.0.0.2 next.lan")));
-        raise.events.push(Event::FormatRaised { format: 7 });
-        world.apply(&raise).unwrap();
-        let next = world.snapshot_within(LIMIT);
-        assert_eq!(world.snapshot_ids().contains(&made), stays);
-        assert!(world.snapshot_ids().contains(&next));
-    }
+    let mut world = with_level(true);
+    world.run(&import(1)).unwrap();
+    let made = world.snapshot("").id;
+    world.delete_all_within(LIMIT);
+    let next = world.snapshot_within(LIMIT);
+    assert_eq!(world.snapshot_ids(), [made, next]);
+
+    let create = Command::CreateSnapshot {
+        name: None,
+        trigger: None,
+    };
+    let retention = Retention {
+        snapshots_bytes_max: LIMIT,
+        ..Retention::default()
+    };
+    let stamp = world.stamp(&create);
+    let refused = decide_within(&world.hosts, &create, stamp, &retention);
+    assert_eq!(refused.unwrap_err().reason(), "TOO_MANY_SNAPSHOTS");
+    world.run_within(LIMIT, &Command::RollBack { to: made });
+    assert_eq!(world.hosts.len(), HOSTS + 1);
 }
 
 #[test]

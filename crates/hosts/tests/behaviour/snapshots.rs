@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hosts::limits::USER_SNAPSHOTS_MAX;
 use hosts::{
     Command, Decision, Event, Host, HostPatch, Label, OldRow, Outcome, Point, Projection,
     RestoreError, Retention, Revision, RollbackCounts, Row, RowKey, Snapshot, SnapshotId,
@@ -28,6 +29,14 @@ impl World {
             Outcome::RolledBack(counts) => counts,
             other => panic!("not rolled back: {other:?}"),
         }
+    }
+}
+
+/// Creates a snapshot that expires.
+pub(crate) fn automatic() -> Command {
+    Command::CreateSnapshot {
+        name: None,
+        trigger: Some(Label::before_apply()),
     }
 }
 
@@ -165,13 +174,14 @@ fn a_change_creates_at_most_one_snapshot() {
 }
 
 #[test]
-fn the_leader_deletes_old_and_excess_snapshots_by_events() {
+fn the_leader_deletes_old_and_excess_automatic_snapshots_by_events() {
     let mut world = World::new();
-    let made: Vec<_> = (0..3).map(|_| world.snapshot("").id).collect();
-    let create = Command::CreateSnapshot {
-        name: None,
-        trigger: None,
-    };
+    world.snapshot("of a user");
+    let create = automatic();
+    for _ in 0..3 {
+        world.run(&create).unwrap();
+    }
+    let made: Vec<_> = world.hosts.snapshots().skip(1).map(|one| one.id).collect();
     let mut deleted = |snapshots_max, age| {
         let retention = Retention {
             snapshots_max,
@@ -198,14 +208,33 @@ fn the_leader_deletes_old_and_excess_snapshots_by_events() {
 }
 
 #[test]
-fn two_concurrent_changes_may_delete_the_same_snapshot() {
+fn the_snapshots_of_users_stay_and_another_one_is_refused_at_the_limit() {
     let mut world = World::new();
-    world.snapshot("old");
+    let first = world.snapshot("first").id;
     world.clock += 31 * 24 * 60 * 60 * 1000;
-    let command = Command::CreateSnapshot {
+    for _ in 1..50 {
+        world.snapshot("");
+    }
+    let create = Command::CreateSnapshot {
         name: None,
         trigger: None,
     };
+    assert_eq!(reason(world.run(&create)), "TOO_MANY_SNAPSHOTS");
+
+    world.add("10.0.0.7 nas.lan");
+    world.run(&automatic()).unwrap();
+    world.roll_back(first);
+    assert_eq!(world.hosts.snapshots_len(), 52);
+    world.run(&Command::DeleteSnapshot { id: first }).unwrap();
+    world.run(&create).unwrap();
+}
+
+#[test]
+fn two_concurrent_changes_may_delete_the_same_snapshot() {
+    let mut world = World::new();
+    let command = automatic();
+    world.run(&command).unwrap();
+    world.clock += 31 * 24 * 60 * 60 * 1000;
     let [first, second] = [world.change(&command), world.change(&command)];
     world.apply(&first).unwrap();
     world.apply(&second).unwrap();
@@ -216,7 +245,9 @@ fn two_concurrent_changes_may_delete_the_same_snapshot() {
 fn a_rollback_never_deletes_its_target() {
     let mut world = World::new();
     let nas = world.add("10.0.0.7 nas.lan");
-    let made = world.snapshot("");
+    let Outcome::SnapshotCreated(made) = world.run(&automatic()).unwrap().outcome else {
+        panic!("not made");
+    };
     world.clock += 1_000_000;
     world.update(nas.id, rename("attic.lan")).unwrap();
     let retention = Retention {
@@ -236,7 +267,7 @@ fn a_rollback_never_deletes_its_target() {
 }
 
 #[test]
-fn a_rollback_with_1000_snapshots_replaces_one_by_its_backup() {
+fn rollbacks_and_the_schedule_have_room_beside_the_most_snapshots_of_users() {
     let mut world = World::new();
     world.add("10.0.0.7 nas.lan");
     let create = Command::CreateSnapshot {
@@ -254,15 +285,29 @@ fn a_rollback_with_1000_snapshots_replaces_one_by_its_backup() {
             other => panic!("{other:?}"),
         }
     };
-    for _ in 0..1000 {
+    for _ in 0..USER_SNAPSHOTS_MAX {
         run(&mut world, &create);
     }
+    let stamp = world.stamp(&create);
+    let refused = decide_within(&world.hosts, &create, stamp, &retention);
+    assert_eq!(refused.unwrap_err().reason(), "TOO_MANY_SNAPSHOTS");
+
     world.add("10.0.0.8 tv.lan");
-    let target = world.hosts.snapshots().next().unwrap().id;
-    let back = run(&mut world, &Command::RollBack { to: target });
-    assert!(matches!(back, Outcome::RolledBack(counts) if counts.deleted == 1));
-    assert_eq!(world.hosts.snapshots().count(), 1000);
-    assert!(world.hosts.snapshot(target).is_some());
+    for _ in 0..20 {
+        let to = world.hosts.snapshots().next_back().unwrap().id;
+        run(&mut world, &Command::RollBack { to });
+    }
+    for _ in 0..20 {
+        world
+            .run_by("node:1", &Command::scheduled_snapshot())
+            .unwrap();
+    }
+    assert_eq!(world.hosts.snapshots_len(), 1000);
+    let of_users = world
+        .hosts
+        .snapshots()
+        .filter(|one| one.trigger.as_str() == "manual");
+    assert_eq!(of_users.count(), USER_SNAPSHOTS_MAX);
 }
 
 #[test]

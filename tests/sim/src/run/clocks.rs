@@ -52,7 +52,7 @@ impl Run {
         for seconds in LASTING {
             lasting.push(self.add_host(seconds)?.0);
         }
-        let snapshot = self.commit(&SNAPSHOT)?.revision;
+        let snapshot = self.commit(&automatic_snapshot())?.revision;
         // Which of the hosts, the snapshot and the first change are still there.
         let kept = |state: &Projection| {
             let hosts = lasting.iter().map(|id| state.host(*id).is_some());
@@ -61,7 +61,7 @@ impl Run {
             hosts.chain([has_snapshot, has_history]).collect::<Vec<_>>()
         };
         let expect = |run: &mut Self, expected: bool, what: &str| {
-            run.commit(&SNAPSHOT)?;
+            run.commit(&automatic_snapshot())?;
             let found = kept(&run.agreed_state()?);
             match found.iter().all(|is_kept| *is_kept == expected) {
                 true => Ok(()),
@@ -75,7 +75,7 @@ impl Run {
         }
         if rng.percent(70) {
             self.set_clocks(200 * DAY_MILLIS);
-            self.commit(&SNAPSHOT)?;
+            self.commit(&automatic_snapshot())?;
         }
         self.jump_during_faults(&mut rng)?;
         self.heal()?;
@@ -112,7 +112,7 @@ impl Run {
                 next_change = self.now + rng.within(300, 1500);
                 let command = match rng.percent(70) {
                     true => expiring(self.now, rng.within(1, 8)),
-                    false => SNAPSHOT,
+                    false => automatic_snapshot(),
                 };
                 let through = rng.within(0, self.machines.len() as u64);
                 drop(self.send(through, &command, self.now));
@@ -249,10 +249,13 @@ impl Run {
     }
 }
 
-const SNAPSHOT: Command = Command::CreateSnapshot {
-    name: None,
-    trigger: None,
-};
+/// Creates a snapshot that is deleted by age.
+fn automatic_snapshot() -> Command {
+    Command::CreateSnapshot {
+        name: None,
+        trigger: Some(hosts::Label::before_apply()),
+    }
+}
 
 const TOKEN: &str = "ci";
 

@@ -77,7 +77,8 @@ reasons! {
     // The message names the resolver and the next steps.
     FOLLOWED_NAME: Conflict settled, "";
     SNAPSHOT_TAKEN: Conflict settled, RUN_AGAIN;
-    TOO_MANY_SNAPSHOTS: Failed settled, "delete some with `router-hosts snapshot delete`";
+    TOO_MANY_SNAPSHOTS: Failed settled,
+        "find one that you no longer need with `router-hosts snapshot list`, and delete it with `router-hosts snapshot delete`";
     OVERTAKEN: Conflict settled, RUN_AGAIN;
     SESSION_HELD: Conflict,
         "wait until it ends; its owner or an administrator can discard it without the token, with \

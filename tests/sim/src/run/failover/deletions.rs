@@ -19,7 +19,11 @@ impl Operator {
         let set = self.kept.clone();
         let set = self.ask(async |node| FailoverServiceClient::new(node).set_failover(set).await);
         let mut hosts = set.await?.into_inner().names.pop()?.candidates;
-        let create = CreateSnapshotRequest::default();
+        // Those of users would soon reach the small limit.
+        let create = CreateSnapshotRequest {
+            trigger: hosts::Label::before_apply().to_string(),
+            ..CreateSnapshotRequest::default()
+        };
         let created =
             self.ask(async |node| HostsServiceClient::new(node).create_snapshot(create).await);
         let snapshot_id = created.await?.into_inner().snapshot_id;
