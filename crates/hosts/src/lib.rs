@@ -44,6 +44,7 @@ mod removed;
 mod reservation;
 mod resolver_view;
 mod retention;
+mod search;
 mod session;
 pub mod shell;
 mod snapshot;
@@ -60,7 +61,7 @@ pub use change::id_seeds::IdSeeds;
 pub use change::import::absent::Absent;
 pub use change::preview::{Preview, preview};
 pub use change::recovery::{LastRecovery, Recovery, RecoveryKind};
-pub use change::undo::UndoRejection;
+pub use change::undo::{Reversal, UndoRejection};
 pub use change::{
     Answer, Change, Command, ConflictMode, Decision, DeleteReason, DropReason, EditCounts, Event,
     Expected, FollowedRejection, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow,
@@ -96,6 +97,7 @@ pub use removed::Removed;
 pub use reservation::MacRejection;
 pub use resolver_view::{FollowedEntries, ResolverEntries, WaitingEdits};
 pub use retention::Retention;
+pub use search::ChangeSearch;
 pub use session::{
     ConflictReason, EditToken, InvalidEditToken, InvalidSessionId, Session, SessionConflict,
     SessionError, SessionId, SessionState, Sessions, finish,

@@ -61,6 +61,8 @@ pub struct ChangeView {
     /// For the action `rejoin`: how long a node has decided alone, as a sentence.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejoined: Option<String>,
+    /// Whether an undo can reverse it, unless later changes are in the way.
+    pub undoable: bool,
 }
 
 impl From<&ReceivedChange> for ChangeView {
@@ -85,6 +87,7 @@ impl From<&ReceivedChange> for ChangeView {
             verdicts: change.verdicts.iter().map(VerdictView::from).collect(),
             moves: change.moves.iter().map(MoveView::from).collect(),
             rejoined: some(escaped(&change.rejoined)),
+            undoable: change.undoable,
         }
     }
 }
@@ -309,6 +312,7 @@ mod tests {
             verdicts: Vec::new(),
             moves: Vec::new(),
             rejoined: None,
+            undoable: false,
         };
         let line = "7  noon  node attic  save settings  of machine attic";
         assert_eq!(change.line(), line);

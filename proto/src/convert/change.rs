@@ -5,8 +5,8 @@ use super::{Consistency, FailoverFilter, InvalidMessage, timestamp_to_wire};
 use crate::{history, v1};
 use hosts::failover::{Judgement, Move};
 use hosts::{
-    Actor, Difference, HistoryEntry, Host, HostRef, Labels, RecordCounts, RequestId, RequestRow,
-    Revision, Timestamp,
+    Actor, ChangeSearch, Difference, HistoryEntry, Host, HostRef, Labels, RecordCounts, RequestId,
+    RequestRow, Revision, Timestamp,
 };
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -16,6 +16,12 @@ use std::sync::Arc;
 pub struct ListChanges {
     /// Only later changes; `None` for the whole history.
     pub after: Option<Revision>,
+    /// Only earlier changes.
+    pub before: Option<Revision>,
+    /// Only changes with this text.
+    pub search: Option<ChangeSearch>,
+    /// Only the changes that requests with this id have made.
+    pub request: Option<RequestId>,
     /// The maximum number, counted from the newest; `None` for all.
     pub limit: Option<usize>,
     /// Only changes of this host.
@@ -28,12 +34,30 @@ pub struct ListChanges {
     pub records: bool,
 }
 
+impl ListChanges {
+    /// The whole history, with records, by a linearizable read.
+    pub const ALL: Self = Self {
+        after: None,
+        before: None,
+        search: None,
+        request: None,
+        limit: None,
+        host: None,
+        failover: None,
+        consistency: Consistency::Linearizable,
+        records: true,
+    };
+}
+
 impl TryFrom<history::ListChangesRequest> for ListChanges {
     type Error = InvalidMessage;
 
     fn try_from(
         history::ListChangesRequest {
             after,
+            before,
+            query,
+            request_id,
             limit,
             id,
             name,
@@ -53,6 +77,9 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
         }
         Ok(Self {
             after: after.map(Revision::new),
+            before: before.map(Revision::new),
+            search: (!query.is_empty()).then(|| ChangeSearch::new(&query)),
+            request: unless_empty("request_id", request_id)?,
             limit: usize::try_from(limit).ok().filter(|&limit| limit > 0),
             host,
             failover: FromWire::from_wire("failover", failover)?,
@@ -63,15 +90,18 @@ impl TryFrom<history::ListChangesRequest> for ListChanges {
 }
 
 impl From<&ListChanges> for history::ListChangesRequest {
-    fn from(request: &ListChanges) -> Self {
+    fn from(page: &ListChanges) -> Self {
         let ListChanges {
             after,
+            before,
+            search,
+            request,
             limit,
             host,
             failover,
             consistency,
             records,
-        } = request;
+        } = page;
         let (id, name) = match host {
             None => (String::new(), String::new()),
             Some(HostRef::Id(id)) => (id.to_string(), String::new()),
@@ -79,6 +109,9 @@ impl From<&ListChanges> for history::ListChangesRequest {
         };
         Self {
             after: after.map(Revision::get),
+            before: before.map(Revision::get),
+            query: search.as_ref().map_or("", ChangeSearch::as_str).to_owned(),
+            request_id: request.as_ref().map_or("", RequestId::as_str).to_owned(),
             limit: limit.map_or(0, |limit| u32::try_from(limit).unwrap_or(u32::MAX)),
             id,
             name,
@@ -155,6 +188,7 @@ pub fn change_to_wire(
         records,
         differences: differences.iter().map(Into::into).collect(),
         more,
+        undoable: change.is_undoable(),
         verdicts: verdicts.iter().map(Into::into).collect(),
         moves: moves.iter().map(Into::into).collect(),
         rejoined: match &request.answer.outcome {
@@ -198,6 +232,8 @@ pub struct ReceivedChange {
     pub object: String,
     /// The caller for people; empty from an earlier version.
     pub by_name: String,
+    /// Whether an undo can reverse it, unless later changes are in the way.
+    pub undoable: bool,
 }
 
 convert!(history::Change => ReceivedChange {
@@ -217,6 +253,7 @@ convert!(history::Change => ReceivedChange {
     rejoined,
     object,
     by_name: changed_by_name,
+    undoable,
 });
 
 impl From<&Difference> for history::HostDifference {
@@ -356,6 +393,7 @@ mod tests {
                     action: "delete".to_owned(),
                     object: String::new(),
                     by_name: "editor:alice".to_owned(),
+                    undoable: true,
                     records: 0,
                     hosts: 3,
                     differences: piece.to_vec(),
@@ -412,8 +450,10 @@ mod tests {
                 limit,
                 host,
                 consistency: Consistency::Local,
-                failover: None,
-                records: true,
+                before: Some(Revision::new(50)),
+                search: Some(ChangeSearch::new("NAS")),
+                request: RequestId::parse("r-1").ok(),
+                ..ListChanges::ALL
             };
             let message = history::ListChangesRequest::from(&request);
             assert_eq!(ListChanges::try_from(message), Ok(request));

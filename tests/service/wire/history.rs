@@ -68,10 +68,10 @@ async fn changes_are_listed_and_watched_by_field_numbers() {
     };
     assert_eq!(
         added.known(),
-        [1, 3, 4, 5, 6, 7, 8, 10, 15],
+        [1, 3, 4, 5, 6, 7, 8, 10, 15, 16],
         "the first change has no previous revision"
     );
-    assert_eq!(deleted.known(), [1, 2, 3, 4, 5, 6, 7, 8, 10, 15]);
+    assert_eq!(deleted.known(), [1, 2, 3, 4, 5, 6, 7, 8, 10, 15, 16]);
     assert_eq!(deleted.text(10).as_deref(), Some("10.0.0.9"));
     assert_eq!(added.text(6).as_deref(), Some("add"));
     assert!(added.text(4).unwrap().starts_with("editor:"));

@@ -17,6 +17,9 @@ pub(crate) struct Log {
     /// Maximum number of changes, the newest ones [default: 50; all with --since]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) limit: Option<u32>,
+    /// Only changes with this text in a name, alias, address, object or author, also a former one
+    #[arg(long, value_name = "TEXT", conflicts_with = "follow")]
+    pub(crate) search: Option<String>,
     /// Continue with new changes
     #[arg(long)]
     pub(crate) follow: bool,

@@ -10,7 +10,7 @@ use crate::output::Follower;
 use client::output::{Output, abandoned};
 use client::signals::Interrupt;
 use client::{Client, View};
-use hosts::{Command, Difference, Host, HostEdit, HostId, Revision};
+use hosts::{ChangeSearch, Command, Host, HostEdit, HostId, Reversal, Revision};
 use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange};
 use reports::escape_controls;
 use reports::failure::{Exit, Failure, reasons};
@@ -26,6 +26,7 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
     let Log {
         since,
         limit,
+        search,
         follow,
         only,
         read,
@@ -33,12 +34,12 @@ pub(super) async fn log(log: Log, client: &mut Client, output: &Output) -> Resul
     let consistency = consistency_of(read, client).await?;
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());
     let page = ListChanges {
-        records: true,
         after: since,
         limit: limit.or(since.is_none().then_some(LISTED)),
-        host: None,
         consistency,
         failover: only.filter(),
+        search: search.as_deref().map(ChangeSearch::new),
+        ..ListChanges::ALL
     };
     let found = client.list_changes(&page).await?;
     if !follow {
@@ -99,12 +100,8 @@ pub(super) async fn of_host(
     output: &Output,
 ) -> Result<(), Failure> {
     let mut query = ListChanges {
-        records: true,
-        after: None,
-        limit: None,
-        host: None,
         consistency,
-        failover: None,
+        ..ListChanges::ALL
     };
     let (id, name) = match host.clone() {
         HostRef::Id(id) => (Some(id), None),
@@ -189,12 +186,9 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
 /// The last change of hosts or records, if it is recent and the history has its differences.
 async fn last_change(view: View, client: &mut Client) -> Result<ReceivedChange, Failure> {
     let recent = ListChanges {
-        records: true,
-        after: None,
         limit: Some(LISTED),
-        host: None,
         consistency: view.consistency,
-        failover: None,
+        ..ListChanges::ALL
     };
     let changes = client.list_changes(&recent).await?.value;
     let last = changes
@@ -240,12 +234,8 @@ async fn confirm_in_paused_pair(
         return Ok(());
     }
     let all = ListChanges {
-        records: true,
-        after: None,
-        limit: None,
-        host: None,
         consistency: Consistency::Local,
-        failover: None,
+        ..ListChanges::ALL
     };
     let changes = client.list_changes(&all).await?.value;
     if let Some(change) = changes.iter().find(|change| change.revision == revision) {
@@ -261,20 +251,18 @@ async fn confirm_in_paused_pair(
 fn reversal(change: &ReceivedChange, partial: bool, rows: &[Host]) -> Option<Command> {
     let present = BTreeMap::from_iter(rows.iter().map(|row| (row.id, &row.fields)));
     let mut edits = Vec::new();
-    for Difference { before, after } in &change.differences {
-        let id = before.as_ref().or(after.as_ref())?.id;
-        if present.get(&id).copied() != after.as_ref().map(|row| &row.fields) {
-            if partial {
-                continue;
+    for difference in &change.differences {
+        let id = difference.id()?;
+        let now = present.get(&id).copied();
+        match difference.reversal(now) {
+            Reversal::Restore(fields) if now.is_some() => {
+                edits.push(HostEdit::Replace { id, fields })
             }
-            return None;
+            Reversal::Restore(fields) => edits.push(HostEdit::Add(fields)),
+            Reversal::Delete => edits.push(HostEdit::Delete { id, expected: None }),
+            Reversal::Conflict if partial => {}
+            Reversal::Conflict => return None,
         }
-        let restored = before.as_ref().map(|row| row.fields.clone());
-        edits.push(match restored {
-            Some(fields) if after.is_some() => HostEdit::Replace { id, fields },
-            Some(fields) => HostEdit::Add(fields),
-            None => HostEdit::Delete { id, expected: None },
-        });
     }
     Some(Command::Edits(edits))
 }

@@ -115,10 +115,8 @@ fn is_probed(status: &Status) -> bool {
 const FORGET_MACHINE: &str = "forget machine";
 
 const RECENT_CHANGES: ListChanges = ListChanges {
-    after: None,
     limit: Some(1000),
-    host: None,
-    failover: None,
     consistency: Consistency::Local,
     records: false,
+    ..ListChanges::ALL
 };

@@ -1,7 +1,7 @@
 //! Undo of one change: the differences in its history entry, reversed, become a new change.
 //!
-//! A host is restored if its fields still equal those after that change. Its version does not matter, so the changes of
-//! one host can be undone one after the other, the newest first.
+//! A host is restored if the fields that the change has set still have those values. Its version does not matter, so the
+//! changes of one host can be undone one after the other, the newest first.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,13 +11,14 @@ use thiserror::Error;
 use crate::change::decide::{Draft, Drafted, difference_events};
 use crate::change::plan::count;
 use crate::change::{EditCounts, Event, Expected, Outcome, Reply, followed};
+use crate::failover::with_failover;
 use crate::history::HistoryEntry;
-use crate::host::Host;
+use crate::host::{Host, HostFields};
 use crate::limits::UNDO_NAMES_MAX;
 use crate::projection::Projection;
 use crate::record::RecordName;
 use crate::snapshot::Difference;
-use crate::value::Revision;
+use crate::value::{Revision, Timestamp};
 
 /// Why a change cannot be undone.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -28,8 +29,10 @@ pub enum UndoRejection {
     /// The change touched no host and no record.
     #[error("revision {0} cannot be undone: it has changed no hosts or records")]
     NoHosts(Revision),
-    /// The change consists of verdicts.
-    #[error("revision {0} cannot be undone: it is a verdict of health checks")]
+    /// The change has only decided which addresses of failover names are answered.
+    #[error(
+        "revision {0} cannot be undone: it is a verdict of health checks, or a `failover return`"
+    )]
     Verdict(Revision),
     /// The history has only the number of its hosts.
     #[error(
@@ -66,18 +69,25 @@ pub(crate) fn undo(
 ) -> Result<Drafted, UndoRejection> {
     let entry = hosts.kept_history().get(revision);
     let made = differences(entry.ok_or(UndoRejection::NotFound(revision))?)?;
+    let made = made.iter().filter(|difference| difference.is_change());
     let request = hosts.request_at(revision);
     let is_expiry = request.is_some_and(|row| matches!(row.answer.outcome, Outcome::Expired(_)));
     let (mut back, mut conflicts) = (Vec::new(), Vec::new());
     for difference @ Difference { before, after } in made {
         let now = difference.id().and_then(|id| hosts.host(id));
-        if now.map(|host| &host.fields) != after.as_ref().map(|host| &host.fields) {
-            conflicts.extend(now.or(after.as_ref()));
-            continue;
-        }
+        let restored = match difference.reversal(now.map(|host| &host.fields)) {
+            Reversal::Conflict => {
+                conflicts.extend(now.or(after.as_ref()));
+                continue;
+            }
+            Reversal::Delete => None,
+            Reversal::Restore(fields) => before
+                .as_deref()
+                .map(|host| Arc::new(Host { fields, ..*host })),
+        };
         let reversal = Difference {
             before: now.cloned(),
-            after: match before {
+            after: match &restored {
                 // With its end, the leader would delete it again at once.
                 Some(host) if is_expiry => {
                     let mut host = Host::clone(host);
@@ -92,7 +102,7 @@ pub(crate) fn undo(
                 {
                     Some(followed::released(host))
                 }
-                _ => before.clone(),
+                _ => restored,
             },
         };
         if reversal.is_change() {
@@ -111,17 +121,101 @@ pub(crate) fn undo(
     Ok(draft(back, total))
 }
 
+impl HistoryEntry {
+    /// Whether an undo can reverse this change, unless later changes are in the way.
+    pub fn is_undoable(&self) -> bool {
+        differences(self).is_ok()
+    }
+}
+
 /// The hosts that a change has touched, if it can be undone.
-fn differences(entry: &HistoryEntry) -> Result<Vec<&Difference>, UndoRejection> {
+fn differences(entry: &HistoryEntry) -> Result<&[Difference], UndoRejection> {
     let revision = entry.revision;
     let kept = entry.differences.as_deref();
     let kept = kept.ok_or(UndoRejection::TooLarge(revision))?;
-    let made: Vec<_> = kept.iter().filter(|one| one.is_change()).collect();
-    match (made.is_empty(), entry.verdicts.is_empty()) {
-        (false, _) => Ok(made),
-        (true, true) => Err(UndoRejection::NoHosts(revision)),
-        (true, false) => Err(UndoRejection::Verdict(revision)),
+    let differs = |Difference { before, after }: &Difference| {
+        let [before, after] =
+            [before, after].map(|row| row.as_ref().map(|row| without_stay_time(row)));
+        before != after
+    };
+    if kept.iter().any(differs) {
+        return Ok(kept);
     }
+    if entry.verdicts.is_empty() && !kept.iter().any(Difference::is_change) {
+        return Err(UndoRejection::NoHosts(revision));
+    }
+    Err(UndoRejection::Verdict(revision))
+}
+
+/// The fields of a host without the only one that `failover return` sets. Restoring that moves no name.
+fn without_stay_time(host: &HostFields) -> HostFields {
+    let failover = host.failover();
+    let failover = failover.map(|failover| failover.healthy_from(Timestamp::default()));
+    HostFields {
+        policy: with_failover(host.policy.as_deref(), failover),
+        ..host.clone()
+    }
+}
+
+/// What an undo does with one row.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Reversal {
+    /// The row gets these fields.
+    Restore(HostFields),
+    /// The row is deleted.
+    Delete,
+    /// A later change of the row is in the way.
+    Conflict,
+}
+
+impl Difference {
+    /// What the undo of this difference does with its row, which has the fields `now` or is deleted.
+    pub fn reversal(&self, now: Option<&HostFields>) -> Reversal {
+        match (self.before.as_deref(), self.after.as_deref(), now) {
+            (Some(before), Some(after), Some(now)) => {
+                reverted(before, after, now).map_or(Reversal::Conflict, Reversal::Restore)
+            }
+            (Some(before), None, None) => Reversal::Restore(before.fields.clone()),
+            (None, Some(after), Some(now))
+                if without_stay_time(after) == without_stay_time(now) =>
+            {
+                Reversal::Delete
+            }
+            _ => Reversal::Conflict,
+        }
+    }
+}
+
+/// `now` with the earlier value of each field that a change has set; `None` if one of these was set again.
+fn reverted(before: &HostFields, after: &HostFields, now: &HostFields) -> Option<HostFields> {
+    fn field<T: Clone + PartialEq>(before: &T, after: &T, now: &T) -> Option<T> {
+        if before == after {
+            return Some(now.clone());
+        }
+        (now == after).then(|| before.clone())
+    }
+
+    // A later `failover return` cannot be undone first, so it must not be in the way.
+    let has_only_returned = without_stay_time(now).policy == without_stay_time(after).policy;
+    let after_policy = if has_only_returned && before.policy != after.policy {
+        &now.policy
+    } else {
+        &after.policy
+    };
+    let fields = HostFields {
+        data: field(&before.data, &after.data, &now.data)?,
+        hostname: field(&before.hostname, &after.hostname, &now.hostname)?,
+        aliases: field(&before.aliases, &after.aliases, &now.aliases)?,
+        tags: field(&before.tags, &after.tags, &now.tags)?,
+        comment: field(&before.comment, &after.comment, &now.comment)?,
+        enabled: field(&before.enabled, &after.enabled, &now.enabled)?,
+        policy: field(&before.policy, after_policy, &now.policy)?,
+        ttl: field(&before.ttl, &after.ttl, &now.ttl)?,
+        expires: field(&before.expires, &after.expires, &now.expires)?,
+        mac: field(&before.mac, &after.mac, &now.mac)?,
+    };
+    // The earlier hostname may be an alias by now.
+    Some(fields.normalised())
 }
 
 fn draft(back: Vec<Difference>, left_out: u32) -> Drafted {

@@ -2,8 +2,9 @@
 //! copies.
 
 use hosts::{
-    Change, Command, ConflictMode, Event, HistoryUnavailable, HostPatch, Outcome, PastRow,
-    Projection, RestoreError, Retention, Revision, Row, Timestamp, decide_within, limits,
+    Change, ChangeSearch, Command, ConflictMode, Event, HistoryUnavailable, HostFields, HostPatch,
+    Labels, Outcome, PastRow, Projection, RestoreError, Retention, Revision, Row, Timestamp,
+    decide_within, limits,
 };
 use std::time::Instant;
 
@@ -311,4 +312,50 @@ fn an_add_takes_as_long_among_100000_hosts_as_among_1000() {
     let (few, many) = (quickest(1000), quickest(100_000));
     // With a hundred times as many hosts, the map is about twice as deep.
     assert!(many < few * 10, "{few:?} {many:?}");
+}
+
+#[test]
+fn a_search_finds_former_names_aliases_data_objects_and_authors_in_any_case() {
+    let mut world = World::new();
+    let cam = world.add("10.0.0.7 cam.lan laser.lan");
+    world.update(cam.id, rename("küche.lan")).unwrap();
+    let text = HostFields::parse_record("*.apps.lan", "TXT", "Hello").unwrap();
+    world
+        .run_by("admin:Carol", &Command::AddHost(text))
+        .unwrap();
+    world.snapshot("Übung");
+    let labels = Labels::new(&world.hosts, hosts::trust::MemberNames::new());
+    for (text, expected) in [
+        (" CAM.lan ", &[0, 1][..]),
+        ("laser", &[0, 1]),
+        ("10.0.0.7", &[0, 1]),
+        ("KÜCHE", &[1]),
+        ("xn--", &[1]),
+        ("*.apps", &[2]),
+        ("hello", &[2]),
+        ("carol", &[2]),
+        ("übung", &[3]),
+        ("printer", &[]),
+    ] {
+        let search = ChangeSearch::new(text);
+        let changes = world.hosts.history().enumerate();
+        let found = changes.filter(|(_, change)| {
+            let request = world.hosts.request_at(change.revision).unwrap();
+            search.finds(change, request, &labels)
+        });
+        let found: Vec<_> = found.map(|(place, _)| place).collect();
+        assert_eq!(found, expected, "{text}");
+    }
+}
+
+#[test]
+fn a_withdrawal_is_not_the_change_of_its_request() {
+    let mut world = World::new();
+    world.add("10.0.0.7 nas.lan");
+    world.run(&Command::Withdraw).unwrap();
+    let is_made = world.hosts.history().map(|change| {
+        let row = world.hosts.request_at(change.revision).unwrap();
+        row.is_change_of(&row.request)
+    });
+    assert_eq!(is_made.collect::<Vec<_>>(), [true, false]);
 }

@@ -93,6 +93,21 @@ fn the_changes_of_a_host_are_undone_one_after_the_other_although_its_version_ris
 }
 
 #[test]
+fn a_change_is_undone_after_a_later_one_of_other_fields_which_stays() {
+    let mut world = World::new();
+    let nas = world.add("10.0.0.7 nas.lan");
+    let revision = world.revision_of(&moved(nas.id, "10.0.0.8"));
+    let rename = HostPatch {
+        hostname: Some(name("attic.lan")),
+        ..HostPatch::default()
+    };
+    world.update(nas.id, rename).unwrap();
+    world.run(&undo(revision)).unwrap();
+    assert_eq!(world.lines(), ["10.0.0.7 attic.lan"]);
+    assert_eq!(reason(world.run(&undo(nas.version))), "UNDO_CONFLICT");
+}
+
+#[test]
 fn hosts_that_were_changed_again_are_named_or_left_out() {
     let mut world = World::new();
     let lines: Vec<_> = (1..=14).map(|n| format!("10.0.0.{n} h{n}.lan")).collect();
@@ -188,6 +203,8 @@ fn a_change_without_differences_cannot_be_undone() {
     ] {
         let rejection = world.decide(&undo(revision)).unwrap_err();
         assert_eq!(rejection.reason(), expected);
+        let change = world.hosts.change_at(revision);
+        assert!(change.is_none_or(|change| !change.is_undoable()));
         assert!(rejection.to_string().contains(words), "{rejection}");
     }
 }

@@ -10,7 +10,7 @@ use client::PartialChange;
 use client::choices::Consistency;
 use client::services::History;
 use futures::{StreamExt as _, stream};
-use hosts::HostRef;
+use hosts::{HostRef, RequestId};
 use proto::history;
 use reports::history::ChangeView;
 use reports::session::{SessionEnded, SessionView};
@@ -34,6 +34,11 @@ pub(crate) struct LogOptions {
     host: Option<String>,
     /// Only verdicts and moves of this name; empty: of any name.
     failover: Option<String>,
+    /// Only changes with this text, in any letter case: in a name, alias, address or record data before or after the
+    /// change, in a move of a failover name, in the object or in the author.
+    query: Option<String>,
+    /// Only the change that was made with this `Idempotency-Key`; the newest, if several callers have used it.
+    request: Option<String>,
     #[serde(default)]
     #[param(inline)]
     consistency: Consistency,
@@ -56,8 +61,11 @@ pub(crate) async fn list_changes(
         limit,
         host,
         failover,
+        query,
+        request,
         consistency,
     } = options;
+    let request: Option<RequestId> = request.map(|id| parsed("request", &id)).transpose()?;
     let limit = limit
         .or(after.is_none().then_some(LISTED))
         .filter(|limit| *limit > 0);
@@ -69,10 +77,14 @@ pub(crate) async fn list_changes(
     let message = history::ListChangesRequest {
         records: true,
         after,
-        // One more shows whether there is a next page.
-        limit: limit
-            .filter(|_| before.is_none())
-            .map_or(0, |limit| limit.saturating_add(1)),
+        before,
+        limit: match request {
+            Some(_) => 1,
+            // One more shows whether there is a next page.
+            None => limit.map_or(0, |limit| limit.saturating_add(1)),
+        },
+        query: query.unwrap_or_default(),
+        request_id: request.map(|id| id.to_string()).unwrap_or_default(),
         id,
         name,
         consistency: consistency.to_wire(),
@@ -82,11 +94,7 @@ pub(crate) async fn list_changes(
     let (mut partial, mut changes, mut has_older) =
         (PartialChange::default(), VecDeque::new(), false);
     while let Some(piece) = pieces.message().await? {
-        let piece = required(piece.change)?;
-        if before.is_some_and(|before| piece.revision >= before) {
-            break;
-        }
-        changes.extend(partial.add(piece)?);
+        changes.extend(partial.add(required(piece.change)?)?);
         if limit.is_some_and(|limit| changes.len() > limit as usize) {
             has_older = changes.pop_front().is_some();
         }

@@ -74,6 +74,7 @@ fn reported(test: &TestHistory, before: &Projection) -> ReceivedChange {
         rejoined: String::new(),
         object: String::new(),
         by_name: String::new(),
+        undoable: true,
         records: 0,
     }
 }

@@ -200,11 +200,10 @@ async fn note_fields_from_history(
     }
     let query = ListChanges {
         after: Some(Revision::new(after.version.get().saturating_sub(1))),
-        limit: None,
         host: Some(hosts::HostRef::Id(after.id)),
         consistency: Consistency::Linearizable,
-        failover: None,
         records: false,
+        ..ListChanges::ALL
     };
     match client.list_changes(&query).await {
         Ok(Answer { value: changes, .. }) => {

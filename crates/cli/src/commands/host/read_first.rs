@@ -13,20 +13,11 @@ use crate::args::host::HostRef;
 use client::{Client, RequestKey, View};
 use hosts::{Host, RequestId, Revision};
 use proto::Reason;
-use proto::convert::{Consistency, ListChanges};
+use proto::convert::ListChanges;
 use reports::failure::{Exit, Failure};
 
 /// Every round that fails means that another change succeeded, so this many clients can change a host at once.
 const ROUNDS_MAX: usize = 100;
-
-const ALL_CHANGES: ListChanges = ListChanges {
-    records: true,
-    after: None,
-    limit: None,
-    host: None,
-    consistency: Consistency::Linearizable,
-    failover: None,
-};
 
 /// The host to change, and the request.
 pub(super) struct Target<'a> {
@@ -109,7 +100,7 @@ pub(in crate::commands) async fn earlier_attempt(
     if client.session().is_some() {
         return Ok(None);
     }
-    let changes = client.list_changes(&ALL_CHANGES).await?.value;
+    let changes = client.list_changes(&ListChanges::ALL).await?.value;
     Ok(changes.iter().rev().find_map(|change| {
         let key = key_of(&change.request, key)?;
         // A move changes further rows.
@@ -140,7 +131,7 @@ pub(super) async fn rows_before(
     if client.session().is_some() {
         return Ok(None);
     }
-    let changes = client.list_changes(&ALL_CHANGES).await?.value;
+    let changes = client.list_changes(&ListChanges::ALL).await?.value;
     let Some(own) = changes
         .iter()
         .rfind(|change| key_of(&change.request, key).is_some())

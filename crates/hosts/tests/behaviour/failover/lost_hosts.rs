@@ -93,6 +93,18 @@ fn a_restored_host_does_not_get_a_name_that_has_moved_on_or_would_move_back() {
 }
 
 #[test]
+fn a_return_cannot_be_undone_and_is_not_in_the_way_of_an_earlier_change() {
+    let (mut world, _) = moved(14, &[A, B]);
+    let other_check = set(DB, "", &[A, B], "tcp:5433", Mode::STAY);
+    let edited = world.admin(&other_check).unwrap().revision;
+    let returned = world.admin(&fail_back(DB)).unwrap().revision;
+    assert!(!world.hosts.change_at(returned).unwrap().is_undoable());
+    assert_eq!(reason(world.admin(&undo(returned))), "NOT_UNDOABLE");
+    assert!(world.hosts.change_at(edited).unwrap().is_undoable());
+    world.admin(&undo(edited)).unwrap();
+}
+
+#[test]
 fn an_undo_resumes_the_stay_and_a_new_command_begins_at_the_first_choice() {
     for ending in [
         end(DB, ""),

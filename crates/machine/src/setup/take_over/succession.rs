@@ -188,10 +188,7 @@ async fn offer_router(name: &str, setup: &Options, user: &impl User) -> Result<(
 const CALL_TIME: Duration = Duration::from_secs(5);
 
 const RECENT_CHANGES: ListChanges = ListChanges {
-    after: None,
     limit: Some(1000),
-    host: None,
-    failover: None,
     consistency: Consistency::Linearizable,
-    records: true,
+    ..ListChanges::ALL
 };

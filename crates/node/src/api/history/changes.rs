@@ -18,6 +18,7 @@ use monitoring::watchers::WatchStream;
 use node_config::limits;
 use proto::convert::{Consistency, FailoverFilter, ListChanges, WatchChanges, change_to_wire};
 use proto::history::{Change, ListChangesResponse, WatchChangesResponse};
+use raft_store::blocking::run_blocking;
 use raft_store::{Applied, failpoint};
 use std::slice;
 use std::sync::Arc;
@@ -33,31 +34,15 @@ impl HostsApi {
         call: Call,
         query: ListChanges,
     ) -> StreamResult<ListChangesResponse> {
-        let ListChanges {
-            after,
-            limit,
-            host,
-            failover,
-            consistency,
-            records,
-        } = query;
-        let (permit, view) = self.stream_view(&call, consistency, None).await?;
-        let hosts = &view.projection;
-        let after = match after {
-            Some(after) => check_reached(after, &view)?,
-            None => hosts.history_begins(),
-        };
-        let later = hosts.changes_after(after);
-        let later = later.map_err(|error| grpc_status::history_unavailable(&error))?;
-        let host = host.map(|host| find(hosts, host)).transpose()?;
-        let mut page: Vec<_> = match host {
-            None => later.collect(),
-            Some(id) => hosts.changes_of(id),
-        };
-        page.retain(|change| change.revision > after && passes(failover.as_ref(), change, hosts));
-        let passed = page.len() - limit.unwrap_or(page.len()).min(page.len());
+        let (permit, view) = self.stream_view(&call, query.consistency, None).await?;
+        let records = query.records;
+        let base = Arc::clone(&view);
+        // The job keeps the permit if the call is cancelled meanwhile.
+        let selected = run_blocking(self.work, move || (select(&base, query), permit));
+        let (selected, permit) = selected.await.map_err(grpc_status::internal)?;
+        let (host, page) = selected?;
+
         // These are some thousand pointers; the messages are created as the client reads them.
-        let page: Vec<_> = page.into_iter().skip(passed).cloned().collect();
         let seen = Arc::clone(&view);
         let answers = stream::iter(page).flat_map(move |change| {
             let labels = labels(&seen);
@@ -124,6 +109,56 @@ impl HostsApi {
         });
         Ok(self.respond(messages.boxed(), &view))
     }
+}
+
+/// The id of the host that `query` asks about, if any, and the changes that it selects, the oldest first.
+fn select(
+    view: &Applied,
+    query: ListChanges,
+) -> Result<(Option<HostId>, Vec<Arc<HistoryEntry>>), Status> {
+    let ListChanges {
+        after,
+        before,
+        search,
+        request: request_id,
+        limit,
+        host,
+        failover,
+        consistency: _,
+        records: _,
+    } = query;
+    let hosts = &view.projection;
+    let after = match after {
+        Some(after) => check_reached(after, view)?,
+        None => hosts.history_begins(),
+    };
+    let later = hosts.changes_after(after);
+    let later = later.map_err(|error| grpc_status::history_unavailable(&error))?;
+    let host = host.map(|host| find(hosts, host)).transpose()?;
+    let changes: Vec<_> = match host {
+        None => later.collect(),
+        Some(id) => hosts.changes_of(id),
+    };
+
+    let labels = labels(view);
+    let mut page = Vec::new();
+    for change in changes.into_iter().rev() {
+        if change.revision <= after || limit == Some(page.len()) {
+            break;
+        }
+        let request = request(view, change)?;
+        if before.is_none_or(|before| change.revision < before)
+            && passes(failover.as_ref(), change, hosts)
+            && request_id.iter().all(|id| request.is_change_of(id))
+            && search
+                .iter()
+                .all(|text| text.finds(change, request, &labels))
+        {
+            page.push(Arc::clone(change));
+        }
+    }
+    page.reverse();
+    Ok((host, page))
 }
 
 /// The position of a watcher in the history.
