@@ -66,6 +66,9 @@ pub struct Status {
     /// How many more voters may fail before changes stop.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spare_voters: Option<u32>,
+    /// The votes; absent only if a node with version 0.10.0 has answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub votes: Option<Votes>,
     /// How far the last change is ahead of all clocks, if a wrong clock has stamped a change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stamp_ahead_seconds: Option<u64>,
@@ -156,7 +159,18 @@ impl Status {
     }
 }
 
-/// The state of one node. If it is unreachable, only id, name and address are current.
+/// The votes of a cluster, with that of the tiebreaker.
+#[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Votes {
+    /// The votes that answer.
+    pub present: u32,
+    /// All votes.
+    pub all: u32,
+    /// The votes that a change needs. A node of a pair that continues alone needs only its own.
+    pub needed: u32,
+}
+
+/// The state of one node. If it is unreachable, only id, name, address and its vote are current.
 #[derive(Serialize, Clone, PartialEq, Debug, Default, utoipa::ToSchema)]
 pub struct NodeStatus {
     /// The node's id.
@@ -190,6 +204,11 @@ pub struct NodeStatus {
     /// `leader`, `voter`, `learner` or `unknown`.
     #[schema(value_type = String)]
     pub role: Role,
+    /// Whether it is a voter, also if it does not answer.
+    pub has_vote: bool,
+    /// How many further voters could fail after its removal; -1 if a quorum would be missing, or it is the only voter.
+    /// Null without a vote.
+    pub spare_without: Option<i32>,
     /// Whether the node answered.
     pub reachable: bool,
     /// The id of the other voter, if this node can continue without it after `cluster continue`.
@@ -400,8 +419,15 @@ impl From<pb::StatusResponse> for Status {
         let stamp_ahead = message.overview.as_ref().map(|all| all.stamp_ahead_seconds);
         let problems = message.overview.iter().flat_map(|all| &all.problems);
         let problems: Vec<_> = problems.cloned().map(ListedProblem::from).collect();
+        let votes = message.overview.as_ref().and_then(|all| all.votes);
+        let spare_without = |id: u64| answer.overview.as_ref()?.spare_without.get(&id).copied();
         let overview = message.overview.map(Overview::from);
         let complete = |node: NodeStatus| NodeStatus {
+            has_vote: match votes {
+                Some(_) => spare_without(node.id).is_some(),
+                None => node.has_vote,
+            },
+            spare_without: spare_without(node.id),
             behind: overview
                 .as_ref()
                 .and_then(|all| all.changes_behind.get(&node.id).copied()),
@@ -427,6 +453,11 @@ impl From<pb::StatusResponse> for Status {
         Self {
             dns: Dns::of(&judgement, &problems, &routers),
             spare_voters: overview.as_ref().map(|all| all.spare_voters),
+            votes: votes.map(|votes| Votes {
+                present: votes.present,
+                all: votes.all,
+                needed: votes.needed,
+            }),
             stamp_ahead_seconds: stamp_ahead.filter(|seconds| *seconds > 0),
             queued: leader.map(|leader| leader.last_log_index.saturating_sub(leader.applied)),
             leader_since: since.map(|since| since.to_string()),
@@ -457,6 +488,8 @@ impl From<pb::StatusResponse> for Status {
 
 pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
     NodeStatus {
+        has_vote: message.role() != pb::Role::Learner,
+        spare_without: None,
         web_url: some(message.web_url),
         web_problem: some(message.web_problem),
         behind: None,

@@ -69,6 +69,8 @@ fn status() -> Status {
         name: name.into(),
         address: format!("{name}.lan:50051"),
         role,
+        has_vote: true,
+        spare_without: Some(0),
         reachable: true,
         problem: None,
         term: 3,

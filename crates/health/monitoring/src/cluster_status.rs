@@ -33,6 +33,7 @@ mod own;
 mod published;
 mod sinks;
 pub(crate) mod third_vote;
+mod votes;
 
 pub use announced::note_announced_dns;
 pub use backup::note_backup;

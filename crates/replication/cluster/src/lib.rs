@@ -29,5 +29,6 @@ pub mod stalled_disk;
 pub mod tasks;
 pub mod third_vote;
 pub mod tls_errors;
+pub mod voters;
 
 pub use handles::Handles;

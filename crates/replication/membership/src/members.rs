@@ -20,7 +20,7 @@ pub use self::third_vote::{FolderProblem, FolderTest, folder_problem, race_probl
 use ::third_vote::{VoteFileId, is_third_vote};
 use addresses::Announced;
 pub use error::MembershipError;
-pub use guards::{Voter, Voters};
+use guards::check_removal;
 
 use crate::certificates::Authorities;
 use cluster::alone::Marker;
@@ -30,6 +30,7 @@ use cluster::members::is_suspended;
 use cluster::peers::Peers;
 use cluster::raft::{LEASE_CHECK_INTERVAL, Raft, leadership_lost, led_term_soon, read_index};
 use cluster::third_vote::ThirdVote;
+use cluster::voters::{Voter, Voters};
 use identity::clock::Clock;
 use node_config::limits::MEMBERS_MAX;
 use openraft::async_runtime::WatchReceiver as _;
@@ -277,7 +278,7 @@ impl Membership {
         if id == self.own {
             self.check_not_alone()?;
         }
-        let left = voters.without(id, without_spare)?;
+        let left = check_removal(&voters, id, without_spare)?;
         if id == self.own {
             let off = self.clocks.borrow().others_off.clone();
             let next = successor(&self.raft, &self.peers, self.own, &off);

@@ -1,6 +1,6 @@
 //! The numbers of the short status: spare voters, and how far each node is behind. Also the list of problems.
 
-use super::StatusCollector;
+use super::{StatusCollector, votes};
 use crate::cluster_view::changes_between;
 use crate::problems::{Survey, listed};
 use cluster::members::is_suspended;
@@ -35,6 +35,8 @@ impl StatusCollector {
                 Verdict::NoQuorum => 0,
                 _ => spare_voters(nodes, voters, third_vote.as_ref()),
             },
+            votes: Some(votes::votes(survey)),
+            spare_without: votes::spare_without(survey).collect(),
             silent_since: silent.iter().filter_map(since).collect(),
             changes_behind: answering.iter().map(behind).collect(),
             problems: listed(&survey.problems(), self.handles.cluster),

@@ -1,6 +1,7 @@
 //! Why the leader or the members were not changed.
 
-use super::{FolderProblem, Voters};
+use super::FolderProblem;
+use cluster::voters::Voters;
 use node_config::limits::MEMBERS_MAX;
 
 /// Why a request had no effect. After [`Self::Unconfirmed`] and [`Self::LeadershipLost`] a change may still take effect;

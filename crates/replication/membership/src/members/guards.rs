@@ -1,111 +1,44 @@
-//! Whether a cluster can make a change of its voters, and accepts changes of hosts after it.
-//!
-//! The voters before the change must confirm the leader, and those after it must commit the change. Only the voters that
-//! answer now count: others may never return.
-//!
-//! The third vote of two nodes is a voter, too, and a file. It answers if a node holds it, or could take it.
+//! Whether a cluster can remove a voter, and accepts changes of hosts after it.
 
 use super::MembershipError;
-use std::collections::BTreeMap;
-use std::fmt;
+use cluster::voters::Voters;
 
-/// The voters of a membership.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Voters(BTreeMap<u64, Voter>);
-
-/// A node that votes, or the third vote of two nodes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Voter {
-    pub name: String,
-    /// Whether it answers now, and takes part in Raft.
-    pub answers: bool,
-    /// False for the third vote.
-    pub is_node: bool,
-}
-
-impl Voters {
-    /// The number of nodes that vote.
-    pub fn nodes(&self) -> usize {
-        self.0.values().filter(|voter| voter.is_node).count()
-    }
-
-    /// Whether this voter answers now.
-    pub(super) fn answers(&self, id: u64) -> bool {
-        self.0.get(&id).is_some_and(|voter| voter.answers)
-    }
-
-    /// How many of the answering voters may fail before changes do; `None` if changes fail already.
-    fn spare(&self) -> Option<usize> {
-        self.answering().checked_sub(self.majority())
-    }
-
-    fn majority(&self) -> usize {
-        self.0.len() / 2 + 1
-    }
-
-    fn answering(&self) -> usize {
-        self.0.values().filter(|voter| voter.answers).count()
-    }
-
-    /// Checks the removal of voter `id`, and returns the voters after it. Only `without_spare` may it leave so few that
-    /// no further one may fail.
-    ///
-    /// # Errors
-    /// [`MembershipError::OnlyVoter`], [`MembershipError::TooFewVoters`] or [`MembershipError::NoSpareVoter`].
-    pub(super) fn without(&self, id: u64, without_spare: bool) -> Result<Self, MembershipError> {
-        let mut after = self.clone();
-        let Some(Voter { name, is_node, .. }) = after.0.remove(&id) else {
-            // A learner does not count.
-            return Ok(after);
-        };
-        if is_node {
-            // The third vote belongs to two nodes, and leaves with either.
-            after.0.retain(|_, voter| voter.is_node);
+/// Checks the removal of member `id`, and returns the voters after it. Only `without_spare` may it leave so few that no
+/// further one may fail.
+///
+/// # Errors
+/// [`MembershipError::OnlyVoter`], [`MembershipError::TooFewVoters`] or [`MembershipError::NoSpareVoter`].
+pub(super) fn check_removal(
+    before: &Voters,
+    id: u64,
+    without_spare: bool,
+) -> Result<Voters, MembershipError> {
+    let after = before.without(id);
+    let Some(name) = before.get(id).map(|voter| voter.name.clone()) else {
+        // A learner does not count.
+        return Ok(after);
+    };
+    match before.spare_without(id) {
+        None if after.all() == 0 => Err(MembershipError::OnlyVoter { name }),
+        None => {
+            let voters = match before.spare() {
+                None => before.clone(),
+                Some(_) => after,
+            };
+            Err(MembershipError::TooFewVoters { name, voters })
         }
-        if after.0.is_empty() {
-            return Err(MembershipError::OnlyVoter { name });
-        }
-        for voters in [self, &after] {
-            if voters.spare().is_none() {
-                let voters = voters.clone();
-                return Err(MembershipError::TooFewVoters { name, voters });
-            }
-        }
-        if after.spare() == Some(0) && !without_spare {
-            let voters = after;
-            return Err(MembershipError::NoSpareVoter { name, voters });
-        }
-        Ok(after)
-    }
-}
-
-impl FromIterator<(u64, Voter)> for Voters {
-    fn from_iter<T: IntoIterator<Item = (u64, Voter)>>(voters: T) -> Self {
-        Self(voters.into_iter().collect())
-    }
-}
-
-/// How many voters changes need, and how many there are: `changes need 2 of 3 voters, and n2 does not answer`.
-impl fmt::Display for Voters {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.majority(), self.0.len()) {
-            (1, 1) => f.write_str("changes need the only node left")?,
-            (2, 2) => f.write_str("changes need both nodes")?,
-            (majority, all) => write!(f, "changes need {majority} of {all} voters")?,
-        }
-        let silent = self.0.values().filter(|voter| !voter.answers);
-        let silent: Vec<&str> = silent.map(|voter| &*voter.name).collect();
-        match &silent[..] {
-            [] => Ok(()),
-            [one] => write!(f, ", and {one} does not answer"),
-            more => write!(f, ", and {} do not answer", more.join(", ")),
-        }
+        Some(0) if !without_spare => Err(MembershipError::NoSpareVoter {
+            name,
+            voters: after,
+        }),
+        Some(_) => Ok(after),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use cluster::voters::Voter;
 
     /// Nodes 1 to `count` vote, and all but those in `silent` answer.
     fn voters(count: u64, silent: &[u64]) -> Voters {
@@ -124,14 +57,14 @@ mod tests {
             answers: !silent.contains(&9),
             is_node: false,
         };
-        let mut all = voters(2, silent);
-        all.0.insert(9, file);
-        all
+        let pair = voters(2, silent);
+        let nodes = [1, 2].map(|id| (id, pair.get(id).unwrap().clone()));
+        nodes.into_iter().chain([(9, file)]).collect()
     }
 
     /// The reason why node `id` cannot be removed, or the number of voters after that.
     fn removed(before: &Voters, id: u64, without_spare: bool) -> Result<usize, String> {
-        let after = before.without(id, without_spare);
+        let after = check_removal(before, id, without_spare);
         after
             .map(|after| after.nodes())
             .map_err(|error| error.to_string())

@@ -5,6 +5,7 @@
 //! stays in reserve until a voter is removed or a fifth node is reliable, too. A vote is never taken back. The file
 //! that is the third vote of two nodes does not count, and leaves before a third node gets its vote.
 
+use super::guards::check_removal;
 use super::{ANSWER_TIME, Basis, Membership, MembershipError};
 use cluster::members::{is_due, is_suspended};
 use openraft::async_runtime::WatchReceiver as _;
@@ -154,7 +155,7 @@ impl Membership {
         if let Some(file_id) = third_vote {
             // With four voters, changes would need three. From here to the next entry, they need both nodes.
             let voters = self.voters(&basis).await;
-            voters.without(file_id.voter_id(), true)?;
+            check_removal(&voters, file_id.voter_id(), true)?;
             self.write_without_third_vote(&basis, file_id, deadline)
                 .await?;
             basis = self.basis(deadline).await?;

@@ -9,6 +9,7 @@ mod folders;
 pub(crate) use folders::TestPauses;
 pub use folders::{FolderProblem, FolderTest, folder_problem, race_problem};
 
+use super::guards::check_removal;
 use super::{ANSWER_TIME, Basis, Membership, MembershipError, Voter};
 use folders::Folders;
 use hosts::error_chain::chain;
@@ -202,7 +203,7 @@ impl Membership {
         let third_vote = basis.third_vote();
         if let Some(file_id) = third_vote {
             let voters = self.voters(&basis).await;
-            voters.without(file_id.voter_id(), true)?;
+            check_removal(&voters, file_id.voter_id(), true)?;
             self.take_out_third_vote(&basis, file_id, deadline).await?;
         }
         // Two nodes with a folder would get another one.
