@@ -225,6 +225,28 @@ async fn valid_lines_are_imported_and_the_others_reported_if_requested() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_line_that_conflicts_is_skipped_with_the_invalid_ones_unless_the_import_is_strict() {
+    let cluster = Cluster::of(1).await;
+    let client = &mut cluster.editor(1);
+    added(client, "10.0.0.1", "a.lan").await;
+    added(client, "10.0.0.1", "b.lan").await;
+    let file = "10.0.0.3 c.lan\n10.0.0.1 a.lan b.lan\n10.0.0.4 d.lan\n";
+    let skipping = |mode| with(file, mode, |first| first.skip_invalid = Some(true));
+    for rejected in [chunks(file.as_bytes(), "replace"), skipping("strict")] {
+        let answer = import(client, rejected).await;
+        assert_eq!(reason(&answer.unwrap_err()), "IMPORT_CONFLICTS");
+    }
+
+    let summary = import(client, skipping("replace"))
+        .await
+        .unwrap()
+        .into_inner();
+    assert_eq!((summary.created, summary.lines_total), (2, 1));
+    assert_eq!(summary.lines[0].line, 2);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_with_a_second_address_gets_a_warning() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;

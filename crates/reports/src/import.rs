@@ -19,8 +19,9 @@ use crate::table::notes_table;
 use crate::table::{record, records};
 use crate::{Page, Report, escape_controls};
 use hosts::{Difference, Host, WarningCode, counted};
-use hosts_formats::{WarningKind, editor_text};
+use hosts_formats::{ConflictCode, WarningKind, editor_text};
 use importers::{Content, ReservationCounts};
+use proto::Reason;
 use proto::convert::InvalidMessage;
 use proto::v1;
 use serde::{Serialize, Serializer};
@@ -192,7 +193,27 @@ impl Changes {
     }
 }
 
+/// Whether a node has skipped this line because it clashes with a CNAME, a host or another line.
+fn is_clash(line: &FileLine) -> bool {
+    let reason = line.reason.as_str();
+    Reason::from(reason) == Reason::CnameConflict
+        || matches!(
+            ConflictCode::from(reason),
+            ConflictCode::Taken | ConflictCode::Repeated
+        )
+}
+
 impl FileContent {
+    /// Moves the lines that clash from those that a node has `skipped` to the invalid ones.
+    fn take_clashes(&mut self, skipped: &mut FileLines) {
+        for clash in skipped.shown.extract_if(.., |line| is_clash(line)) {
+            let at = self.invalid.partition_point(|line| line.line <= clash.line);
+            self.invalid.insert(at, clash);
+            self.invalid_total += 1;
+            skipped.total = skipped.total.saturating_sub(1);
+        }
+    }
+
     /// Lists the reservations whose MAC the node has left out, so that they stay in their DHCP server.
     fn omit_macs(&mut self, warnings: &[FileLine]) {
         let is_of_one =
@@ -265,9 +286,10 @@ impl Imported {
         at: Imports,
     ) -> Self {
         let lines = |lines, total| FileLines::from_wire(lines, total).in_original(content);
-        let left_out = lines(summary.lines, summary.lines_total);
+        let mut left_out = lines(summary.lines, summary.lines_total);
         let warnings = lines(summary.warnings, summary.warnings_total).without_invalid(content);
         let mut file = FileContent::from(&content.summary);
+        file.take_clashes(&mut left_out);
         if content.is_converted() {
             file.omit_macs(&warnings.shown);
         }

@@ -21,7 +21,7 @@ pub struct ImportFile {
     pub format: FileFormat,
     /// How to treat existing hosts.
     pub mode: ConflictMode,
-    /// Whether to import the valid lines of a file with invalid ones.
+    /// Whether to import the valid lines of a file with invalid ones, or with ones that clash.
     pub skip_invalid: bool,
     /// Whether an exact import may delete all hosts.
     pub delete_all: bool,

@@ -101,6 +101,9 @@ impl Imported {
                 "a resolver does not get all its names. Follow the warning about that resolver",
             );
         }
+        if self.content.invalid.iter().any(super::is_clash) {
+            return Some("some of its lines clash with other names. Correct the listed lines");
+        }
         (self.left_out_total > 0).then_some("some of its lines differ from the existing hosts. Make them agree, as with `--conflict replace`")
     }
 }

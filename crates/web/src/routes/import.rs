@@ -98,7 +98,7 @@ pub(crate) async fn import(
         bytes: mem::take(&mut content.bytes),
         format: content.format,
         mode: content.sent_mode(mode),
-        skip_invalid: content.summary.invalid.total > 0,
+        skip_invalid: options.invalid == InvalidLines::Skip,
         delete_all: options.delete_all,
         unchanged_since: call.if_match()?,
     };

@@ -147,7 +147,7 @@ pub(in crate::commands) async fn run(
     };
     let import = FileImport {
         name,
-        skip_invalid: skipped.total > 0,
+        skip_invalid: invalid == hosts_formats::Invalid::Skip,
         mode,
         content,
     };

@@ -1,5 +1,6 @@
 //! Imports: a file in chunks becomes one command. Errors name the lines of the file.
 
+mod clashes;
 mod errors;
 mod macs;
 mod partial;
@@ -19,9 +20,9 @@ use futures::{StreamExt as _, stream};
 use hosts::limits::LISTED_MAX;
 use hosts::memory::check_import;
 use hosts::{
-    Answer, Change, Command, Consequence, Decision, Difference, EditToken, Holder, HostFields,
-    ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview, Projection, Rejection,
-    Reply, Revision, WarningCode, preview, sort,
+    Answer, Change, Command, Consequence, Decision, Difference, EditToken, Fingerprint, Holder,
+    HostFields, ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview,
+    Projection, Rejection, Reply, Revision, WarningCode, preview, sort,
 };
 use hosts_formats::{ConflictCode, ParseErrors, Place};
 use node_config::limits;
@@ -54,6 +55,12 @@ pub(super) struct ReceivedImport {
     versions: Arc<[Revision]>,
     /// Invalid lines that are skipped.
     invalid: ParseErrors,
+    /// Whether invalid lines are skipped, and so are those that clash.
+    skips_invalid: bool,
+    /// The lines that are skipped because they clash. They are not among the rows.
+    clashes: Vec<v1::ImportLine>,
+    /// The fingerprint of the import with these lines; `None` for that of the command.
+    fingerprint: Option<Fingerprint>,
     /// The number of lines that only repeat earlier ones, and are not among the rows.
     repeated: usize,
     /// Whether the file is the output of `host list`.
@@ -99,9 +106,13 @@ impl HostsApi {
         chunks: Streaming<v1::ImportHostsRequest>,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let deadline = metadata::deadline(&call.metadata, limits::IMPORT_TIME);
-        let import = receive(self, &call, chunks, deadline).await?;
+        let mut import = receive(self, &call, chunks, deadline).await?;
         call.token = import.token;
-        let answered = match self.check_room(&call, &import).await {
+        let room = self.check_room(&call, &import).await;
+        if room.is_ok() {
+            import = self.without_clashes(&call, import).await?;
+        }
+        let answered = match room {
             Err(status) => Err(status.into()),
             Ok(()) if import.dry_run => self.try_import(&call, &import).await,
             Ok(()) => self.run_import(&call, &import, deadline).await,
@@ -134,7 +145,8 @@ impl HostsApi {
         deadline: Instant,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let seen = self.hosts_here(call).await;
-        let write_request = self.write_request(call, import.with_condition())?;
+        let mut write_request = self.write_request(call, import.with_condition())?;
+        write_request.fingerprint = import.fingerprint;
         let written = self.submit(call, write_request, deadline).await;
         let answer = written.map_err(|error| import.refused(&error))?;
         let Outcome::Imported(counts) = &answer.outcome else {
@@ -323,10 +335,12 @@ impl ReceivedImport {
         });
         let summary = v1::ImportHostsResponse::from(counts);
         let repeated = wire(self.repeated);
+        let clashes = self.clashes.iter().cloned();
         v1::ImportHostsResponse {
             processed: summary.processed.saturating_add(repeated),
             skipped: summary.skipped.saturating_add(repeated),
-            lines: left_out.collect(),
+            lines: clashes.chain(left_out).take(LISTED_MAX).collect(),
+            lines_total: summary.lines_total.saturating_add(wire(self.clashes.len())),
             dry_run: self.dry_run,
             ..summary
         }

@@ -6,7 +6,7 @@ use crate::api::call::{Call, parsed};
 use crate::api::grpc_status;
 use hosts::limits::{FILE_BYTES_MAX, RECORDS_MAX};
 use hosts::{Command, EditToken, HostFields, ImportRow, RecordImport, RecordRejection, Revision};
-use hosts_formats::{ParseFault, Parsed, Place};
+use hosts_formats::{Invalid, ParseFault, Parsed, Place};
 use node_config::limits;
 use proto::convert::{ImportOptions, ImportScope, InvalidMessage, edit_token, records_from_wire};
 use proto::v1;
@@ -67,6 +67,7 @@ pub(super) async fn receive(
         scope,
         lists_macs,
     } = options;
+    let skips_invalid = invalid == Invalid::Skip;
     let left = room.after_rows(records.len());
     let records = match scope {
         ImportScope::Hosts if records.is_empty() => None,
@@ -115,6 +116,9 @@ pub(super) async fn receive(
         places,
         versions,
         invalid,
+        skips_invalid,
+        clashes: Vec::new(),
+        fingerprint: None,
         repeated,
         is_list,
         lists_macs,
