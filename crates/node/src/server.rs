@@ -1,8 +1,8 @@
 //! Runs a node: starts it, and stops it in order.
 //!
 //! Start, in [`start`]: certificates, store, Raft, port, parts. Stop, in [`shutdown`]: leadership is transferred while
-//! calls still finish, the port closes, the parts stop (the hosts file in progress is finished, and the servers file
-//! is parked before the DNS port closes), then Raft, and the store is flushed.
+//! calls still finish, the ports of the page and of Raft close, the parts stop (the hosts file in progress is finished,
+//! and the servers file is parked before the DNS port closes), then Raft, and the store is flushed.
 //! If a part ends early, the node stops in the same way, and the error names the part.
 //!
 //! If the hosts do not fit into the node's memory, or its last start has run out of memory ([`start_mark`]), it is
@@ -282,6 +282,7 @@ struct Node {
     stopping: CancellationToken,
     hand_over: vip::HandOver,
     alarms: Arc<Alarms>,
+    web_port: shutdown::WebPort,
     /// Closes the port, before the other parts stop.
     port: CancellationToken,
     port_closed: watch::Receiver<bool>,

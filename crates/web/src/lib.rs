@@ -67,6 +67,9 @@ pub trait Node: Send + Sync + 'static {
     /// that within `time`.
     fn catch_up(&self, time: Duration) -> BoxFuture<'_, bool>;
 
+    /// Completes once the node knows that the cluster has removed it. It stops soon afterwards.
+    fn until_removed(&self) -> BoxFuture<'_, ()>;
+
     /// Whether a request with this `Host` is meant for the node.
     fn is_own_host(&self, host: &str) -> bool;
 

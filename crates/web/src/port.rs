@@ -103,7 +103,12 @@ async fn connection(
     stream: Box<dyn Io>,
     remote: SocketAddr,
 ) -> io::Result<()> {
-    let (stream, has_tls) = timeout(PATIENCE, handshake(&app, stream)).await??;
+    // Browsers open connections in advance, and these must not delay a stop.
+    let greeted = timeout(PATIENCE, handshake(&app, stream));
+    let Some(greeted) = app.closing.run_until_cancelled(greeted).await else {
+        return Ok(());
+    };
+    let (stream, has_tls) = greeted??;
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(Peer { remote, has_tls });
         router.clone().oneshot(request.map(Unread::new))

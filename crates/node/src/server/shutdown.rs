@@ -1,8 +1,8 @@
 //! Graceful shutdown, each step bounded.
 //!
 //! Leadership is transferred while calls still finish, the virtual addresses move, a third vote is given back, another
-//! node learns of the last alarms, the port closes, the parts stop, then Raft, and the store is flushed. A step that
-//! exceeds its time is abandoned, and the next start recovers as after a power cut.
+//! node learns of the last alarms, the page finishes its requests, the port closes, the parts stop, then Raft, and the
+//! store is flushed. A step that exceeds its time is abandoned, and the next start recovers as after a power cut.
 //! The limits are [`limits::STOP_TIME`], [`limits::RAFT_STOP_TIME`] and [`limits::STORE_CLOSE_TIME`].
 //!
 //! A write of the hosts file that is in progress is completed, and a change without a majority is answered "outcome
@@ -17,7 +17,9 @@ use raft_store::disk::Work;
 use std::error::Error;
 use std::io;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
 
 impl Node {
     /// Stops the node and returns the first error.
@@ -43,6 +45,8 @@ impl Node {
         // While the port is open: this node must know that the other one leads.
         self.third_vote.leave().await;
         let _silence = self.alarms.leave().await;
+        // While the port is open: a change in a pair needs the vote of this node.
+        self.web_port.close().await;
         self.port.cancel();
         let closed = self.port_closed.wait_for(|closed| *closed);
         if timeout(limits::CALLS_END_TIME, closed).await.is_err() {
@@ -68,6 +72,23 @@ impl Node {
         closed?;
         tracing::info!("stopped");
         Ok(())
+    }
+}
+
+/// Closes the port of the page and the REST API.
+#[derive(Clone, Default)]
+pub(super) struct WebPort {
+    /// Cancelled when the port must refuse new requests.
+    pub(super) closing: CancellationToken,
+    /// Has a receiver while the port may have open requests.
+    pub(super) open: watch::Sender<()>,
+}
+
+impl WebPort {
+    /// Refuses new requests, and waits for the open ones. The port limits their time.
+    async fn close(&self) {
+        self.closing.cancel();
+        self.open.closed().await;
     }
 }
 

@@ -154,8 +154,16 @@ impl Node {
             &checks,
         )
         .with_leases(leases.leases.clone());
+        let web_port = super::shutdown::WebPort::default();
         #[cfg(feature = "web")]
-        let web = super::web::Page::new(&core, &config, &environment, &apis, senders.web);
+        let web = super::web::Page::new(
+            &core,
+            &config,
+            &environment,
+            &apis,
+            senders.web,
+            web_port.clone(),
+        );
         #[cfg(not(feature = "web"))]
         if config.web.is_some() {
             let problem = "this binary was built without the web UI: install a normal release, or delete the [web] table";
@@ -257,6 +265,7 @@ impl Node {
             stopping,
             hand_over,
             alarms,
+            web_port,
             port,
             port_closed,
             raft: core.handles.raft,

@@ -11,6 +11,7 @@ pub use secrets::parse_tokens;
 
 use super::core::Core;
 use super::port::Apis;
+use super::shutdown::WebPort;
 use crate::api::cluster::sign_in_links::{SignIn, SignInLinks};
 use crate::api::grpc_status::with_bound;
 use allow::Allowed;
@@ -57,8 +58,7 @@ pub(super) struct Page {
     links: Arc<SignInLinks>,
     reads: Reads,
     certificate: Arc<PageCertificate>,
-    /// Closes the ports, before the other parts stop.
-    closing: CancellationToken,
+    port: WebPort,
 }
 
 /// Time between two attempts to open the port.
@@ -72,6 +72,7 @@ impl Page {
         environment: &Environment,
         apis: &Apis,
         state: watch::Sender<WebState>,
+        port: WebPort,
     ) -> Option<Self> {
         let web = config.web.clone()?;
         let (handles, cluster) = (core.handles.clone(), Arc::clone(&apis.cluster.cluster));
@@ -91,25 +92,23 @@ impl Page {
             cluster: Arc::clone(&apis.cluster.cluster),
             routes: CountCalls(Arc::clone(&apis.calls)).layer(apis.client_routes()),
             links: Arc::clone(&apis.cluster.links),
-            closing: apis.closing.clone(),
+            port,
         })
     }
 
-    /// Serves until the ports close, and ends with `stop`.
+    /// Serves until its port closes, and ends with `stop`.
     pub(super) async fn run(self, stop: CancellationToken) -> PartResult {
-        let closing = self.closing.clone();
-        let mut served = Arc::new(self).serve().boxed();
-        let has_ended = stop.run_until_cancelled(&mut served).await.is_some();
-        // The connections end in order, within a limit of their own. Dropped ones would be reset.
-        if !has_ended && closing.is_cancelled() {
-            served.await;
-        }
+        let open = self.port.open.subscribe();
+        stop.run_until_cancelled(Arc::new(self).serve().boxed())
+            .await;
+        drop(open);
         stop.cancelled().await;
         Ok(())
     }
 
     async fn serve(self: Arc<Self>) {
-        let Some((settings, listener)) = self.closing.run_until_cancelled(self.open()).await else {
+        let closing = self.port.closing.clone();
+        let Some((settings, listener)) = closing.run_until_cancelled(self.open()).await else {
             return;
         };
         let allowed = Allowed::new(self.config.allow.clone());
@@ -117,7 +116,7 @@ impl Page {
             let accepted = accept(&mut *listener, &mut allowed).await;
             Some((accepted, (listener, allowed)))
         });
-        let (closing, certificate) = (self.closing.clone(), Arc::clone(&self.certificate));
+        let certificate = Arc::clone(&self.certificate);
         tokio::select! {
             () = web::serve(self, settings, incoming.boxed(), closing) => {}
             () = certificate.follow() => {}
@@ -260,6 +259,10 @@ impl web::Node for Page {
     fn catch_up(&self, time: Duration) -> BoxFuture<'_, bool> {
         let read = self.reads.linearizable(Instant::now() + time);
         read.map(|state| state.is_ok()).boxed()
+    }
+
+    fn until_removed(&self) -> BoxFuture<'_, ()> {
+        self.handles.peers.until_excluded().map(drop).boxed()
     }
 
     fn is_own_host(&self, host: &str) -> bool {

@@ -38,6 +38,9 @@ impl Node for Follower {
         *self.applied.lock().unwrap() = self.committed.clone();
         tokio::task::yield_now().map(|()| true).boxed()
     }
+    fn until_removed(&self) -> BoxFuture<'_, ()> {
+        Box::pin(std::future::pending())
+    }
     fn is_own_host(&self, _: &str) -> bool {
         true
     }

@@ -2,6 +2,7 @@
 //!
 //! A stream holds a position in the history and no queue. It reads only this node, so it goes on without a majority.
 
+use crate::App;
 use crate::auth::identify;
 use crate::call::Call;
 use crate::error::{ApiError, Refusal};
@@ -12,13 +13,14 @@ use axum::response::{IntoResponse as _, Response};
 use client::PartialChange;
 use client::choices::Consistency;
 use client::services::History;
-use futures::{StreamExt as _, stream};
+use futures::{FutureExt as _, StreamExt as _, stream};
 use proto::Reason;
 use proto::history::{WatchChangesRequest, WatchChangesResponse};
 use reports::history::ChangeView;
 use serde::Deserialize;
 use std::collections::VecDeque;
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch::Receiver;
 use tonic::Streaming;
@@ -42,7 +44,8 @@ const COMMENT_INTERVAL: Duration = Duration::from_secs(15);
 ///
 /// `change` has an element of `/changes`, and its revision as the id. `status` has `/cluster`, `failover` has
 /// `/failover`, and `leases` has `/leases` without `mac`, as `nameless` has `/leases?nameless=true`. `reset` says that
-/// changes are missing, because the history no longer reaches back.
+/// changes are missing, because the history no longer reaches back. `left` is the last event of a node that the cluster
+/// has removed.
 #[utoipa::path(get, path = "/events", tag = "stream", params(EventOptions),
     responses((status = 200, description = "Server-sent events.", body = String, content_type = "text/event-stream")))]
 pub(crate) async fn events(
@@ -62,7 +65,7 @@ pub(crate) async fn events(
         Err(error) if is_gap(&error) => (watch(&mut call, None).await?, [reset()].into()),
         changes => (changes?, VecDeque::new()),
     };
-    let closing = call.app.closing.clone().cancelled_owned();
+    let app = Arc::clone(&call.app);
     let reader = Reader {
         call,
         changes,
@@ -78,12 +81,27 @@ pub(crate) async fn events(
             .next()
             .await
             .inspect_err(|error| tracing::debug!(?error, "an event stream ends"));
-        Some((Ok::<_, Infallible>(event.ok()?), reader))
+        Some((event.ok()?, reader))
     });
-    let events = Sse::new(events.take_until(closing).boxed())
-        .keep_alive(KeepAlive::new().interval(COMMENT_INTERVAL));
+    let events = events
+        .take_until(until_ended(Arc::clone(&app)))
+        .chain(stream::once(farewell(app)).flat_map(stream::iter))
+        .map(Ok::<_, Infallible>);
+    let events = Sse::new(events.boxed()).keep_alive(KeepAlive::new().interval(COMMENT_INTERVAL));
     // nginx would collect the events.
     Ok(([("x-accel-buffering", "no")], events).into_response())
+}
+
+/// Completes when the node stops, or knows that it is removed.
+async fn until_ended(app: Arc<App>) {
+    let removed = app.node.until_removed();
+    app.closing.run_until_cancelled(removed).await;
+}
+
+/// The last event of a stream, if the node is removed.
+async fn farewell(app: Arc<App>) -> Option<Event> {
+    app.node.until_removed().now_or_never()?;
+    Some(Event::default().event("left").data("{}"))
 }
 
 struct Reader {
