@@ -63,6 +63,8 @@ pub struct OpenInvitation {
     pub created_by: String,
     /// When it ends.
     pub ends_at: Option<String>,
+    /// The name of the node that the new one replaces.
+    pub replaces: Option<String>,
     /// The hash of the secret in its token.
     #[serde(skip)]
     pub secret_sha256: Vec<u8>,
@@ -119,6 +121,7 @@ pub fn invitation(wire: pb::Invitation) -> OpenInvitation {
         role: escaped(&wire.role),
         created_by: escaped(&wire.created_by),
         ends_at: end.map(|end| end.to_string()),
+        replaces: (!wire.replaces.is_empty()).then(|| escaped(&wire.replaces)),
         secret_sha256: wire.secret_sha256.into(),
     }
 }

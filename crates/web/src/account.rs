@@ -4,6 +4,7 @@ use crate::auth::{Caller, Credential};
 use crate::call::required;
 use crate::error::{ApiError, Refusal};
 use crate::{App, password};
+use client::RequestKey;
 use client::services::Logins;
 use hosts::trust::Login;
 use proto::access::change_login_request::Action;
@@ -34,6 +35,7 @@ pub(crate) async fn use_link(
     code: &str,
     password: String,
     remote: SocketAddr,
+    key: &RequestKey,
 ) -> Result<Option<(Caller, u64)>, ApiError> {
     let Some((actor, version)) = app.node.password_link(code) else {
         return Ok(None);
@@ -43,7 +45,7 @@ pub(crate) async fn use_link(
         return Ok(None);
     };
     let caller = caller(&account, remote);
-    let changed = set_password(app, &caller, password, version).await?;
+    let changed = set_password(app, &caller, password, version, key).await?;
     Ok(Some((caller, changed.version)))
 }
 
@@ -53,24 +55,25 @@ pub(crate) async fn set_password(
     caller: &Caller,
     password: String,
     version: u64,
+    key: &RequestKey,
 ) -> Result<ChangeLoginResponse, ApiError> {
     let hash = password::new_hash(app, password).await?.0.to_vec().into();
-    change(
-        app,
-        caller,
-        Action::SetPassword(NewPassword { hash, version }),
-    )
-    .await
+    let action = Action::SetPassword(NewPassword { hash, version });
+    change(app, caller, action, key).await
 }
 
 /// Ends all sessions of the caller's account.
-pub(crate) async fn sign_out_everywhere(app: &App, caller: &Caller) -> Result<(), ApiError> {
+pub(crate) async fn sign_out_everywhere(
+    app: &App,
+    caller: &Caller,
+    key: &RequestKey,
+) -> Result<(), ApiError> {
     if caller.account().is_none() {
         let cause =
             "only an account can sign out everywhere; revoke a certificate or token instead";
         return Err(ApiError::invalid_field("everywhere", cause));
     }
-    change(app, caller, Action::SignOut(Empty {}))
+    change(app, caller, Action::SignOut(Empty {}), key)
         .await
         .map(drop)
 }
@@ -79,6 +82,7 @@ async fn change(
     app: &App,
     caller: &Caller,
     action: Action,
+    key: &RequestKey,
 ) -> Result<ChangeLoginResponse, ApiError> {
     let request = ChangeLoginRequest {
         name: caller.actor.name.to_string(),
@@ -86,7 +90,7 @@ async fn change(
     };
     let answer = app
         .client(caller)
-        .send(None, request, Logins::change_login)
+        .send(Some(key), request, Logins::change_login)
         .await?;
     applied_here(app).await;
     Ok(answer)

@@ -36,21 +36,26 @@ impl FromRequestParts<Arc<App>> for Call {
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self, ApiError> {
         let caller = parts.extensions.get::<Caller>();
         let caller = caller.ok_or_else(|| ApiError::internal("a public route needs a caller"))?;
-        let id = text_of(&parts.headers, IDEMPOTENCY_KEY);
-        let id = id.unwrap_or_else(|| format!("{:032x}", app.node.random()));
-        let id = RequestId::parse(&id)
-            .map_err(|cause| ApiError::invalid_field("Idempotency-Key", chain(&cause)))?;
-        let since = text_of(&parts.headers, REQUEST_SINCE);
-        let since = since.map(|it| parsed(REQUEST_SINCE, &it)).transpose()?;
         Ok(Self {
             app: Arc::clone(app),
             client: app.client(caller),
             caller: caller.clone(),
             headers: parts.headers.clone(),
-            key: RequestKey::new(id, since),
-            is_retry: since.is_some(),
+            key: request_key(app, &parts.headers)?,
+            is_retry: text_of(&parts.headers, REQUEST_SINCE).is_some(),
         })
     }
+}
+
+/// The key of the change of a request with these headers: by `Idempotency-Key`, or a random one.
+pub(crate) fn request_key(app: &App, headers: &HeaderMap) -> Result<RequestKey, ApiError> {
+    let id = text_of(headers, IDEMPOTENCY_KEY);
+    let id = id.unwrap_or_else(|| format!("{:032x}", app.node.random()));
+    let id = RequestId::parse(&id)
+        .map_err(|cause| ApiError::invalid_field("Idempotency-Key", chain(&cause)))?;
+    let since = text_of(headers, REQUEST_SINCE);
+    let since = since.map(|text| parsed(REQUEST_SINCE, &text)).transpose()?;
+    Ok(RequestKey::new(id, since))
 }
 
 impl Call {

@@ -8,7 +8,6 @@ use identity::uri_name::{Caller, Principal};
 use membership::certificates::open_certificates;
 use proto::Reason;
 use proto::metadata;
-use std::net::IpAddr;
 use tonic::codegen::http::HeaderMap;
 use tonic::{Code, Request, Status};
 
@@ -209,14 +208,6 @@ pub(super) fn node_of(connection: &Connection) -> Result<u64, Status> {
         Principal::Node(id) => Ok(*id),
         Principal::Client(actor) => Err(grpc_status::forbidden(actor, Permission::Peer)),
     }
-}
-
-/// The IP address of the caller.
-///
-/// # Errors
-/// `INTERNAL`: the connection has no identity, which is a bug.
-pub fn address<T>(request: &Request<T>) -> Result<IpAddr, Status> {
-    connection(request).map(|connection| connection.remote.ip())
 }
 
 /// The connection of `request`.

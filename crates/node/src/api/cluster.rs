@@ -20,8 +20,8 @@ use cluster::Handles;
 use cluster::peers::ANSWER_GRACE;
 use futures::FutureExt as _;
 use hosts::limits::INVITATION_TIME;
-use hosts::trust::{NewInvitation, Purpose};
-use hosts::{ActorName, Revision, Role, Sha256, Timestamp};
+use hosts::trust::{NewInvitation, Purpose, TrustCommand};
+use hosts::{ActorName, Command, Revision, Role, Sha256, Timestamp};
 use identity::join_token::SECRET_BYTES;
 use identity::uri_name::Caller;
 use identity::x509::Certificate;
@@ -148,6 +148,10 @@ impl ClusterService for ClusterApi {
             reads_codes: _,
         } = request.into_inner();
         let mut status = self.cluster.status(!without_file_hash).await;
+        // The members refuse the calls of a removed node, which would report that as a lost quorum.
+        if self.handles.peers.is_excluded() {
+            return Err(grpc_status::stopping());
+        }
         let own = status.nodes.iter().find(|node| node.id == self.handles.id);
         let is_of_pair = own.is_some_and(|own| own.other_of_pair != 0);
         if is_of_pair && status.verdict() == proto::cluster::Verdict::NoQuorum {
@@ -201,13 +205,14 @@ impl ClusterService for ClusterApi {
     }
 
     async fn invite(&self, request: Request<InviteRequest>) -> CallResult<InviteResponse> {
-        let by = caller(&request, Permission::Manage)?;
-        let (from, key) = (auth::address(&request)?, auth::caller_key(&request)?);
-        let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
-        let (secret, invitation) = self.invitation(request.into_inner())?;
+        let (call, message) = Call::open(request, Permission::Manage)?;
+        let deadline = metadata::deadline(&call.metadata, limits::JOIN_TIME);
+        let (secret, invitation) = self.invitation(message)?;
+        let command = Command::Trust(TrustCommand::Invite(invitation.clone()));
+        let write = self.hosts.write_request(&call, Arc::new(command))?;
         let invited = self
             .enrolment
-            .invite(secret, invitation, by, Some(from), key, deadline)
+            .invite(secret, &invitation, write, deadline)
             .await;
         let (token, invitation) = invited.map_err(|error| grpc_status::enrolment_failed(&error))?;
         Ok(Response::new(InviteResponse {

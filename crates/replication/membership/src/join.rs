@@ -150,17 +150,15 @@ const REPETITION_TIME: Duration = Duration::from_secs(60 * 60);
 
 impl Enrolment {
     /// Creates an invitation with this secret, or returns the existing one. The first invitation of a cluster also adds
-    /// its authorities to the trust table.
+    /// its authorities to the trust table. `write` is the caller's request for `invitation`.
     ///
     /// # Errors
     /// [`EnrolError`]. The request can be repeated with the same secret.
     pub async fn invite(
         &self,
         secret: [u8; SECRET_BYTES],
-        invitation: NewInvitation,
-        by: Actor,
-        from: Option<IpAddr>,
-        key: Option<Sha256>,
+        invitation: &NewInvitation,
+        write: WriteRequest,
         deadline: Instant,
     ) -> Result<(JoinToken, Arc<Invitation>), EnrolError> {
         if let Some(replaced) = invitation.replaces {
@@ -177,9 +175,8 @@ impl Enrolment {
             false if invitation.name.is_none() => self.check_own_name(deadline).await?,
             false => {}
         }
-        let invite = TrustCommand::Invite(invitation);
-        let invited = self.change(invite, by, from, key, deadline).await?;
-        let TrustOutcome::Invited(invitation) = invited else {
+        let invited = self.forwarder.write(write, deadline).await?;
+        let Outcome::Trust(TrustOutcome::Invited(invitation)) = invited.outcome else {
             return Err(EnrolError::UnexpectedAnswer);
         };
         let view = self.reads.linearizable(deadline).await?;
@@ -382,7 +379,7 @@ impl Enrolment {
         deadline: Instant,
     ) -> Result<TrustOutcome, EnrolError> {
         let by = node_identity(self.own.node);
-        self.change(command, by, from, None, deadline).await
+        self.change(command, by, from, deadline).await
     }
 
     async fn change(
@@ -390,7 +387,6 @@ impl Enrolment {
         command: TrustCommand,
         by: Actor,
         from: Option<IpAddr>,
-        key: Option<Sha256>,
         deadline: Instant,
     ) -> Result<TrustOutcome, EnrolError> {
         let request = format!("join-{:032x}", self.clock.seed());
@@ -400,7 +396,7 @@ impl Enrolment {
             command: Arc::new(Command::Trust(command)),
             by,
             from,
-            key,
+            key: None,
             request,
             since: FirstAttempt::New(Revision::new(applied)),
             fingerprint: None,

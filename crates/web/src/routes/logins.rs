@@ -164,7 +164,7 @@ pub(crate) async fn set_password(
         )
     };
     let version = required(own.ok_or_else(wrong)?.version())?;
-    let changed = account::set_password(app, caller, body.password, version).await?;
+    let changed = account::set_password(app, caller, body.password, version, &call.key).await?;
     let remember = Session::of(app, &call.headers).is_some_and(|old| old.remember);
     let proof = Proof::Version(changed.version);
     let session = Session::new(app, caller.actor.clone(), proof, remember);

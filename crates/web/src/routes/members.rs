@@ -125,7 +125,7 @@ pub(crate) async fn invite(
             .await?
             .map_or(0, |node| node.id),
     };
-    let InviteResponse { token, ends_at } = call.read(message, Cluster::invite).await?;
+    let InviteResponse { token, ends_at } = call.change(message, Cluster::invite).await?;
     let ends_at = Some(timestamp_from_wire("ends_at", ends_at)?.to_string());
     Ok(Reply::json(&Invitation { token, ends_at }).created())
 }

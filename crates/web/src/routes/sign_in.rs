@@ -1,6 +1,7 @@
 //! Signing in and out, and what else a client needs before it reads the cluster.
 
 use crate::auth::{Caller, Credential, admit};
+use crate::call::request_key;
 use crate::error::{ApiError, Refusal};
 use crate::extract::{Json, NoOptions, Query};
 use crate::port::Peer;
@@ -73,6 +74,7 @@ pub(crate) async fn login(
     State(app): State<Arc<App>>,
     Extension(Peer { remote, .. }): Extension<Peer>,
     _: Query<NoOptions>,
+    headers: HeaderMap,
     Json(login): Json<Login>,
 ) -> Result<Response, ApiError> {
     app.requests.count(Sender::Unknown(remote.ip()))?;
@@ -80,7 +82,8 @@ pub(crate) async fn login(
     let signed_in = match (login.link, login.name, login.password) {
         (Some(link), None, None) => redeem(&app, &link, remote),
         (Some(link), None, Some(password)) => {
-            let set = account::use_link(&app, &link, password, remote).await?;
+            let key = request_key(&app, &headers)?;
+            let set = account::use_link(&app, &link, password, remote, &key).await?;
             let Some(set) = set else {
                 let error = ApiError::of(Refusal::PASSWORD_LINK_UNKNOWN, LINK_UNKNOWN);
                 return Err(error);
@@ -139,7 +142,8 @@ pub(crate) async fn logout(
     Json(Logout { everywhere }): Json<Logout>,
 ) -> Result<Response, ApiError> {
     if everywhere {
-        account::sign_out_everywhere(&app, &admit(&app, &headers, peer.remote).await?).await?;
+        let caller = admit(&app, &headers, peer.remote).await?;
+        account::sign_out_everywhere(&app, &caller, &request_key(&app, &headers)?).await?;
     }
     Ok((StatusCode::NO_CONTENT, Session::removal(&app), ()).into_response())
 }

@@ -11,6 +11,8 @@ use proto::certificates::holder::State;
 use proto::certificates::{self as pb, Holder, ListResponse, ListSeenRequest};
 use proto::concurrent::join_all;
 use proto::convert::{timestamp_from_wire, timestamp_to_wire};
+use raft_store::raft::Member;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -57,9 +59,10 @@ impl CertificateApi {
             holder(hosts, &identity, name, end, now)
         });
         let open = hosts.invitations().filter(|one| one.is_open(now));
+        let members = self.handles.members.nodes();
         ListResponse {
             holders: holders.collect(),
-            invitations: open.map(|one| invitation(one)).collect(),
+            invitations: open.map(|one| invitation(one, &members)).collect(),
             has_unknown_clients: !issues_all,
         }
     }
@@ -105,7 +108,11 @@ fn holder(
     }
 }
 
-fn invitation(open: &Invitation) -> pb::Invitation {
+fn invitation(open: &Invitation, members: &BTreeMap<u64, Member>) -> pb::Invitation {
+    let replaces = open.replaces.map(|id| match members.get(&id) {
+        Some(member) => member.name.clone(),
+        None => id.to_string(),
+    });
     let name = open.name.as_ref().map(ToString::to_string);
     pb::Invitation {
         id: open.id.to_string(),
@@ -114,6 +121,7 @@ fn invitation(open: &Invitation) -> pb::Invitation {
         created_by: open.by.to_string(),
         ends_at: Some(timestamp_to_wire(open.end)),
         secret_sha256: open.secret.as_bytes().to_vec().into(),
+        replaces: replaces.unwrap_or_default(),
     }
 }
 

@@ -66,7 +66,7 @@ impl Enrolment {
             link: AuthorityCertificate::from_der(link)?,
         };
         self.authorities.spread(&new, deadline).await?;
-        self.change(replace, by, None, None, deadline).await?;
+        self.change(replace, by, None, deadline).await?;
         tracing::info!(replaces, "the cluster has a new CA");
         Ok(())
     }
