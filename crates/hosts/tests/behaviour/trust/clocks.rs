@@ -138,7 +138,8 @@ fn a_clock_that_is_not_settled_deletes_nothing_by_age() {
     for ahead in [200 * DAY, 73 * 365 * DAY] {
         let mut cluster = Cluster::in_format_13();
         cluster.world.add_for("10.0.0.80 guest.lan", 30 * 86_400);
-        let first = cluster.world.snapshot("first").id;
+        cluster.world.run(&crate::snapshots::automatic()).unwrap();
+        let first = cluster.world.hosts.snapshots().next_back().unwrap().id;
         cluster.join_client("eve");
         cluster.run(&revoke("viewer:eve")).unwrap();
         cluster.run(&token("ci", Some("ci.lan"))).unwrap();
@@ -182,7 +183,8 @@ fn limits_of_number_and_size_apply_whatever_the_clock_has_done() {
     };
     let world = &mut cluster.world;
     let nas = world.add("10.0.0.7 nas.lan");
-    let first = world.snapshot("first").id;
+    world.run(&crate::snapshots::automatic()).unwrap();
+    let first = world.hosts.snapshots().next_back().unwrap().id;
     world.run(&crate::world::delete(nas.id)).unwrap();
     world.snapshot("second");
     let add = Command::AddHost(row("10.0.0.8 tv.lan"));
