@@ -44,7 +44,8 @@ pub use router::{is_router_user, router_address, router_address_to_wire, router_
 pub use session::{SessionUse, edit_token, has_token};
 pub use sink::SinkState;
 pub use snapshot::{
-    CreateSnapshot, DiffSnapshot, ListSnapshots, RollBack, ShowSnapshot, difference_from_wire,
+    CreateSnapshot, DiffSnapshot, ListSnapshots, RollBack, RollBackIfUnchanged, ShowSnapshot,
+    difference_from_wire,
 };
 pub use time::{timestamp_from_wire, timestamp_to_wire};
 pub use undo::{Undo, UndoResult};
@@ -127,7 +128,7 @@ pub enum InvalidMessage {
     /// `expires_in_seconds` is outside its range.
     #[error("expires_in_seconds is not valid")]
     Lifetime(#[source] hosts::InvalidLifetime),
-    /// `expires_in_seconds` is set in one of several edits.
+    /// `expires_in_seconds` is set where only the fields of a host are expected.
     #[error("expires_in_seconds needs a call of its own for the host")]
     LifetimeInEdits,
     /// `expires_in_seconds` is set together with `expires_at`.

@@ -52,6 +52,7 @@ crate::text_enum! {
         Editor = "EDITOR",
         ExpiryWithPolicy = "EXPIRY_WITH_POLICY",
         FailedPrecondition = "FAILED_PRECONDITION",
+        FailoverExists = "FAILOVER_EXISTS",
         FailoverLimit = "FAILOVER_LIMIT",
         FileTooLarge = "FILE_TOO_LARGE",
         FollowedName = "FOLLOWED_NAME",

@@ -3,6 +3,7 @@
 mod access;
 mod certificate;
 pub(crate) mod curl;
+mod edits;
 pub(crate) mod events;
 mod nginx;
 mod routes;

@@ -15,6 +15,7 @@ pub(crate) mod plan;
 pub(crate) mod preview;
 pub(crate) mod recovery;
 mod rejection;
+mod twins;
 pub(crate) mod undo;
 
 pub use command::{

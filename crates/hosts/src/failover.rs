@@ -26,6 +26,7 @@ mod table;
 mod take_over;
 mod timeline;
 mod verdict;
+mod version;
 pub(crate) mod warnings;
 
 pub use alone::{Own, OwnVerdicts, Rejoin};
@@ -46,4 +47,5 @@ pub use table::TargetState;
 pub use timeline::Move;
 pub(crate) use timeline::moves;
 pub use verdict::{Fault, Judgement, Observation, Opinion, Target, Verdict, hold_down};
+pub use version::{ExpectedList, ListVersion};
 pub use warnings::shared_waits;

@@ -13,7 +13,7 @@ use crate::value::{Hostname, Mac, Network, Tag, composed, shorten};
 ///
 /// | Term | Matches |
 /// |---|---|
-/// | `tag:NAME` | hosts with exactly this tag |
+/// | `tag:NAME` | hosts with this whole tag |
 /// | `name:TEXT` | a hostname or alias that contains the text |
 /// | `comment:TEXT` | a comment that contains the text |
 /// | `ip:ADDRESS`, `ip:10.0.0.0/8`, or either without `ip:` | the address, or all of its network |
@@ -22,15 +22,18 @@ use crate::value::{Hostname, Mac, Network, Tag, composed, shorten};
 /// | any other word, also with an unknown key | a hostname, alias, tag, comment or address that contains it; a whole MAC address, or a part with a `:` |
 ///
 /// A `*` in a text or word stands for any characters: `nas*` matches what begins with `nas`. A final dot matches the end
-/// of a name: `nas.lan.` matches `nas.lan`. Only `tag:` is case-sensitive.
+/// of a name: `nas.lan.` matches `nas.lan`. Case does not matter.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Query {
     terms: Vec<Term>,
+    /// A whole hostname or alias.
+    name: Option<Hostname>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Term {
-    Tag(Tag),
+    /// The folded text of a tag.
+    Tag(String),
     Name(Needle),
     Comment(Needle),
     Address(Network),
@@ -56,18 +59,25 @@ impl Query {
         if terms.len() > QUERY_TERMS_MAX {
             return Err(InvalidQuery::TooManyTerms { terms: terms.len() });
         }
-        Ok(Self { terms })
+        Ok(Self { terms, name: None })
     }
 
     /// The query `is:enabled`.
     pub fn enabled() -> Self {
         let terms = vec![Term::Enabled(true)];
-        Self { terms }
+        Self { terms, name: None }
+    }
+
+    /// The same query, for the hosts with this whole hostname or alias. It reads only their entries of the index.
+    #[must_use]
+    pub fn named(self, name: Option<Hostname>) -> Self {
+        Self { name, ..self }
     }
 
     /// Whether a host matches every term.
     pub fn matches(&self, host: &Host) -> bool {
-        self.terms.iter().all(|term| term.matches(host))
+        let has_name = |name| host.names().any(|own| own == name);
+        self.name.as_ref().is_none_or(has_name) && self.terms.iter().all(|term| term.matches(host))
     }
 
     /// The range of addresses that can match: the intersection of all networks in the query.
@@ -94,8 +104,17 @@ impl Projection {
         after: Option<&Host>,
     ) -> impl Iterator<Item = &'a Arc<Host>> + use<'a> {
         let Network { first, last } = query.span();
-        self.hosts_between(first, last, after)
-            .filter(|host| query.matches(host))
+        let mut named = Vec::new();
+        let mut in_span = None;
+        if let Some(name) = &query.name {
+            // The hosts of one name have different addresses.
+            named = self.named(name);
+            named.retain(|host| after.is_none_or(|after| host.address() > after.address()));
+        } else {
+            in_span = Some(self.hosts_between(first, last, after));
+        }
+        let candidates = named.into_iter().chain(in_span.into_iter().flatten());
+        candidates.filter(|host| query.matches(host))
     }
 }
 
@@ -133,7 +152,7 @@ impl Term {
         match key {
             "name" | "comment" if value.is_empty() => Err(value_error("a key with a value")),
             "tag" => Tag::parse(value)
-                .map(Self::Tag)
+                .map(|tag| Self::Tag(folded(tag.as_str())))
                 .map_err(|_| value_error("a tag")),
             "name" => Ok(Self::Name(Needle::new(value))),
             "comment" => Ok(Self::Comment(Needle::new(value))),
@@ -152,7 +171,7 @@ impl Term {
 
     fn matches(&self, host: &Host) -> bool {
         match self {
-            Self::Tag(tag) => host.tags.iter().any(|other| other.is(tag)),
+            Self::Tag(tag) => host.tags.iter().any(|other| folded(other.as_str()) == *tag),
             Self::Name(needle) => needle.in_names(host),
             Self::Comment(needle) => needle.in_comment(host),
             Self::Address(network) => host.address().is_some_and(|it| network.contains(it)),

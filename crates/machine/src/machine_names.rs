@@ -327,8 +327,7 @@ async fn tagged_hosts(client: &mut Client) -> Result<Vec<Host>, Failure> {
 
 /// The hosts and CNAME records with this name, also disabled ones.
 async fn holders(client: &mut Client, hostname: &Hostname) -> Result<Vec<Host>, Failure> {
-    let query = format!("name:{hostname}.");
-    let mut rows = client.search_hosts(&query, View::default()).await?.value;
+    let mut rows = client.hosts_named(hostname, View::default()).await?.value;
     let name = RecordName {
         hostname: hostname.clone(),
         wildcard: false,

@@ -43,6 +43,9 @@ pub struct Name {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub autonomous: bool,
+    /// Changes with the settings of the list of this site, but not with its answer. A node of version 0.10.0 has none.
+    #[schema(value_type = String)]
+    pub version: Option<String>,
     /// The hosts of exactly this site, by priority.
     pub candidates: Vec<Candidate>,
 }
@@ -143,6 +146,7 @@ impl From<pb::Name> for Name {
             since: since.map(|time| time.to_string()),
             since_revision,
             autonomous: false,
+            version: some(message.version),
             candidates: candidates.collect(),
         }
     }

@@ -15,6 +15,8 @@ pub struct UserView {
     pub name: String,
     /// `admin`, `editor` or `viewer`.
     pub role: String,
+    /// For `If-Match`. It changes with the role.
+    pub version: String,
     /// `ROLE:NAME`, as the history has it.
     pub identity: String,
     /// Whether a link has set its password.
@@ -32,6 +34,8 @@ pub struct TokenView {
     pub name: String,
     /// `admin`, `editor` or `viewer`.
     pub role: String,
+    /// For `If-Match`. It changes with the role.
+    pub version: String,
     /// `ROLE:NAME`, as the history has it.
     pub identity: String,
     /// It changes only this name and those below it.
@@ -105,6 +109,7 @@ impl From<Login> for UserView {
         Self {
             identity: format!("{}:{}", login.role, login.name),
             name: login.name,
+            version: login.role.clone(),
             role: login.role,
             has_password: login.has_password,
             created_at: created.ok().map(|time| time.to_string()),
@@ -119,6 +124,7 @@ impl From<Login> for TokenView {
         Self {
             identity: format!("{}:{}", login.role, login.name),
             name: login.name,
+            version: login.role.clone(),
             role: login.role,
             domain: login.domain,
             expires_at: time(login.expires_at),

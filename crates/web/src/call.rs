@@ -16,6 +16,8 @@ use proto::metadata::{self, REQUEST_SINCE};
 use reports::change::CommitInfo;
 use reports::failure::chain;
 use serde::Serialize;
+use std::error::Error;
+use std::str::FromStr;
 use std::sync::Arc;
 
 /// A request of a known caller.
@@ -83,7 +85,7 @@ impl Call {
     }
 
     /// The version in `If-Match`; `None` if any will do.
-    pub(crate) fn if_match(&self) -> Result<Option<Revision>, ApiError> {
+    pub(crate) fn if_match<V: FromStr<Err: Error>>(&self) -> Result<Option<V>, ApiError> {
         let text = text_of(&self.headers, "if-match").filter(|text| text != "*");
         // A proxy that compresses makes an ETag weak.
         let version =

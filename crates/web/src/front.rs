@@ -58,6 +58,7 @@ fn cors(origins: &[String]) -> CorsLayer {
         "authorization",
         "content-type",
         "if-match",
+        "if-none-match",
         "last-event-id",
         IDEMPOTENCY_KEY,
         REQUEST_SINCE,

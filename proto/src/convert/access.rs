@@ -50,6 +50,17 @@ pub fn login_command(
         Action::CreateToken(new) => LoginAction::AddToken(new_token(new, now)?),
         Action::SetAccountRole(text) => LoginAction::SetRole(LoginKind::Account, role(text)?),
         Action::SetTokenRole(text) => LoginAction::SetRole(LoginKind::Token, role(text)?),
+        Action::ReplaceRole(pb::RoleReplacement { is_token, old, new }) => {
+            LoginAction::ReplaceRole {
+                kind: if *is_token {
+                    LoginKind::Token
+                } else {
+                    LoginKind::Account
+                },
+                old: role(old)?,
+                new: role(new)?,
+            }
+        }
         Action::RemoveAccount(Empty {}) => LoginAction::Remove(LoginKind::Account),
         Action::RevokeToken(Empty {}) => LoginAction::Remove(LoginKind::Token),
         Action::ResetPassword(Empty {}) => LoginAction::ResetPassword,

@@ -1,9 +1,10 @@
 //! Requests for many edits as one change.
 
 use super::host::host_id;
+use super::record::data_patch;
 use super::{InvalidMessage, timestamp_to_wire};
 use crate::v1::{self, host_edit::Edit};
-use hosts::{Host, HostEdit, HostFields, HostId, HostRef, Revision, Timestamp};
+use hosts::{Host, HostEdit, HostFields, HostId, HostPatch, HostRef, Revision, Timestamp};
 use prost::Message as _;
 use prost::bytes::Bytes;
 use std::collections::BTreeSet;
@@ -49,7 +50,30 @@ pub fn edits_from_wire(edits: Vec<v1::HostEdit>) -> Result<Vec<HostEdit>, Invali
         };
         Ok(match edit {
             Some(Edit::Add(add)) if add.edit_token.is_none() => {
-                HostEdit::Add(add.try_into().map_err(invalid)?)
+                match add.try_into().map_err(invalid)? {
+                    (host, None) => HostEdit::Add(host),
+                    (host, Some(lifetime)) => HostEdit::AddExpiring { host, lifetime },
+                }
+            }
+            Some(Edit::AddRecord(record)) => HostEdit::Add(record.try_into().map_err(invalid)?),
+            Some(Edit::UpdateRecord(v1::RecordDataUpdate {
+                update: Some(update),
+                name,
+                r#type,
+                data,
+            })) if update.edit_token.is_none() => {
+                let (host, patch, expected): (_, HostPatch, _) =
+                    update.try_into().map_err(invalid)?;
+                let new = data_patch(&name, &r#type, &data).map_err(invalid)?;
+                HostEdit::Update {
+                    id: id(host)?,
+                    patch: HostPatch {
+                        record: new.record,
+                        hostname: patch.hostname.or(new.hostname),
+                        ..patch
+                    },
+                    expected,
+                }
             }
             Some(Edit::Update(update)) if update.edit_token.is_none() => {
                 let (host, patch, expected) = update.try_into().map_err(invalid)?;

@@ -5,10 +5,11 @@ use super::policy::{
 };
 use super::table::convert;
 use super::{InvalidMessage, timestamp_to_wire};
+use crate::failover::change_failover_if_request::Change;
 use crate::{failover as wire, v1};
 use hosts::failover::{
-    Candidate, Check, FailoverCommand, Fault, Judgement, Machine, Move, Observation, Opinion,
-    Probe, Selection, SetFailover, Site, Target, Verdict,
+    Candidate, Check, ExpectedList, FailoverCommand, Fault, Judgement, Machine, Move, Observation,
+    Opinion, Probe, Selection, SetFailover, Site, Target, Verdict,
 };
 use hosts::limits::POLICY_NAME_HOSTS_MAX;
 use hosts::{Address, Hostname, Projection};
@@ -57,6 +58,28 @@ convert!(wire::DeleteFailoverRequest => FailoverCommand::Delete { name, site });
 convert!(wire::DrainAddressRequest => FailoverCommand::Drain { address });
 convert!(wire::ResumeAddressRequest => FailoverCommand::Resume { address });
 convert!(wire::ReturnFailoverRequest => FailoverCommand::Return { name });
+convert!(wire::ReturnFailoverListRequest => FailoverCommand::ReturnList { name, site });
+
+impl TryFrom<wire::ChangeFailoverIfRequest> for (FailoverCommand, ExpectedList) {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::ChangeFailoverIfRequest { change, version }: wire::ChangeFailoverIfRequest,
+    ) -> Result<Self, InvalidMessage> {
+        let command = match change.ok_or(InvalidMessage::Missing { field: "change" })? {
+            Change::Set(set) => set.try_into()?,
+            Change::Delete(delete) => delete.try_into()?,
+        };
+        if version.is_empty() {
+            return Ok((command, ExpectedList::Absent));
+        }
+        let version = version.parse().map_err(|_| InvalidMessage::Unknown {
+            field: "version",
+            known: "the versions that ShowFailover returns",
+        })?;
+        Ok((command, ExpectedList::Version(version)))
+    }
+}
 
 impl From<&[Machine]> for wire::MachinesRequest {
     fn from(machines: &[Machine]) -> Self {
@@ -128,6 +151,7 @@ pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name>
                 answer: Some((&selection).into()),
                 since: moved.map(|change| timestamp_to_wire(change.time)),
                 since_revision: moved.map_or(0, |change| change.revision.get()),
+                version: hosts.list_version(name, site).to_string(),
                 candidates: own.into_iter().map(Into::into).collect(),
             });
         }

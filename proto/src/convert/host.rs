@@ -143,7 +143,7 @@ impl TryFrom<v1::AddHostRequest> for HostFields {
     }
 }
 
-impl TryFrom<v1::AddHostRequest> for Command {
+impl TryFrom<v1::AddHostRequest> for (HostFields, Option<Lifetime>) {
     type Error = InvalidMessage;
 
     fn try_from(mut message: v1::AddHostRequest) -> Result<Self, InvalidMessage> {
@@ -153,10 +153,20 @@ impl TryFrom<v1::AddHostRequest> for Command {
             .map(Lifetime::from_seconds);
         let host = HostFields::try_from(message)?;
         match lifetime.transpose().map_err(InvalidMessage::Lifetime)? {
-            None => Ok(Self::AddHost(host)),
             Some(_) if host.expires.is_some() => Err(InvalidMessage::TwoEnds),
-            Some(lifetime) => Ok(Self::AddExpiring { host, lifetime }),
+            lifetime => Ok((host, lifetime)),
         }
+    }
+}
+
+impl TryFrom<v1::AddHostRequest> for Command {
+    type Error = InvalidMessage;
+
+    fn try_from(message: v1::AddHostRequest) -> Result<Self, InvalidMessage> {
+        Ok(match message.try_into()? {
+            (host, None) => Self::AddHost(host),
+            (host, Some(lifetime)) => Self::AddExpiring { host, lifetime },
+        })
     }
 }
 

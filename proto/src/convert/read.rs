@@ -3,7 +3,7 @@
 use super::InvalidMessage;
 use super::table::{FromWire, convert};
 use crate::v1;
-use hosts::{HostId, Query, Revision};
+use hosts::{HostId, Hostname, Query, Revision};
 
 /// The consistency of a read.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
@@ -59,6 +59,10 @@ convert!(v1::GetHostRequest => Get { id, consistency, at: at_revision } ignoring
 pub struct List {
     /// Only the hosts that match; `None` for all.
     pub filter: Option<Query>,
+    /// Only the hosts with this whole hostname or alias.
+    pub name: Option<Hostname>,
+    /// Whether the other hosts with the hostname of a returned one follow.
+    pub whole_names: bool,
     /// The maximum number; `None` for all after `offset`.
     pub limit: Option<usize>,
     /// The number of matching hosts to skip.
@@ -71,6 +75,8 @@ pub struct List {
 
 convert!(v1::ListHostsRequest => List {
     filter with unless_blank,
+    name,
+    whole_names,
     limit with unless_zero,
     offset with or_zero,
     consistency,
@@ -122,6 +128,8 @@ mod tests {
     #[test]
     fn a_list_of_everything_is_the_empty_message() {
         let all = List {
+            name: None,
+            whole_names: false,
             filter: None,
             limit: None,
             offset: 0,

@@ -74,26 +74,31 @@ impl TryFrom<records::UpdateRecordRequest> for RecordCommand {
             edit_token: _,
         }: records::UpdateRecordRequest,
     ) -> Result<Self, InvalidMessage> {
-        let invalid = |cause| InvalidMessage::of_record(&name, &r#type, cause);
-        let new = data.map(|data| HostFields::parse_record(&name, &r#type, &data));
-        let new = new.transpose().map_err(invalid)?;
-        if new.as_ref().is_some_and(|new| !new.is_record()) {
-            return Err(InvalidMessage::HostAsRecord);
-        }
+        let new = data.map(|data| data_patch(&name, &r#type, &data));
+        let new = new.transpose()?.unwrap_or_default();
         Ok(Self::Update {
             id: host_id(&id)?,
             patch: HostPatch {
-                record: new.as_ref().and_then(|new| new.record().cloned()),
-                hostname: new.map(|new| new.hostname),
                 ttl: ttl.map(|it| ttl_from_wire(it.seconds)).transpose()?,
                 tags: tags.map(|it| tag_list(&it.values)).transpose()?,
                 comment: comment.as_deref().map(remark).transpose()?,
                 enabled: disabled.map(|disabled| !disabled),
-                ..HostPatch::default()
+                ..new
             },
             expected: expected_version.map(expected),
         })
     }
+}
+
+/// The patch that gives a record with this name and type new data.
+pub(super) fn data_patch(name: &str, kind: &str, data: &str) -> Result<HostPatch, InvalidMessage> {
+    let new = HostFields::parse_record(name, kind, data)
+        .map_err(|cause| InvalidMessage::of_record(name, kind, cause))?;
+    Ok(HostPatch {
+        record: Some(new.record().ok_or(InvalidMessage::HostAsRecord)?.clone()),
+        hostname: Some(new.hostname),
+        ..HostPatch::default()
+    })
 }
 
 impl TryFrom<records::DeleteRecordsRequest> for RecordCommand {

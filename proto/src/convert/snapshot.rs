@@ -4,7 +4,7 @@ use super::table::{FromWire, convert, unless_empty};
 use super::{Consistency, InvalidMessage, count_to_wire};
 use crate::{history, v1};
 use hosts::{
-    Command, Difference, Label, Point, RollbackCounts, Snapshot, SnapshotId, SnapshotMade,
+    Command, Difference, Label, Point, Revision, RollbackCounts, Snapshot, SnapshotId, SnapshotMade,
 };
 
 /// A request to create a snapshot.
@@ -62,6 +62,16 @@ pub struct RollBack {
 }
 
 convert!(v1::RollbackToSnapshotRequest => RollBack { to: snapshot_id, dry_run });
+
+/// A request for a rollback that depends on its dry run.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub struct RollBackIfUnchanged {
+    pub to: SnapshotId,
+    /// The revision of the dry run.
+    pub since: Revision,
+}
+
+convert!(v1::RollbackIfUnchangedRequest <=> RollBackIfUnchanged { to: snapshot_id, since: unchanged_since });
 
 impl From<RollBack> for v1::RollbackToSnapshotRequest {
     fn from(RollBack { to, dry_run }: RollBack) -> Self {

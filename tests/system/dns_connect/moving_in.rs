@@ -400,12 +400,14 @@ fn a_public_wildcard_of_unbound_moves_in_and_needs_a_zone_only_beside_another_ad
     answers(&machine, "own.apps.example.com", "10.0.0.7");
 
     let remedy = "dns connect --apply --zone apps.example.com";
+    // A wildcard with the address of its host would follow it.
+    machine.run("router-hosts record update '*.apps.example.com' 10.0.0.10");
     let updated = machine.run("router-hosts host update apps.example.com --ip 10.0.0.8");
     has(&updated, &["give both the same addresses", remedy]);
     status_with(&machine, remedy);
     machine.run(&format!("router-hosts {remedy}"));
     answers(&machine, "apps.example.com", "10.0.0.8");
-    answers(&machine, "wiki.apps.example.com", "10.0.0.9");
+    answers(&machine, "wiki.apps.example.com", "10.0.0.10");
     answers(&machine, "www.example.com", "198.18.0.1");
     has_no_problem(&machine);
 }

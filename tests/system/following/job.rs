@@ -124,7 +124,7 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     a.until("grep '^192.168.1.11 a' /etc/hosts");
 
     a.run("router-hosts host update nas.lan --ip 10.0.0.7");
-    a.run("router-hosts host update apps.lan --ip 10.0.0.9; router-hosts host update '*.apps.lan' --ip 10.0.0.9");
+    a.run("router-hosts host update apps.lan --ip 10.0.0.9");
     until_no_problem(&a, "FOLLOW_OLD_COPY");
 }
 

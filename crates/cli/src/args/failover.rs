@@ -4,7 +4,9 @@ use super::host::{Change, Moves, Read};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use client::flags::parse_duration;
-use hosts::failover::{Check, InvalidPolicy, Machine, Mode, Probe, SetFailover, Site, Timing};
+use hosts::failover::{
+    Check, InvalidPolicy, ListVersion, Machine, Mode, Probe, SetFailover, Site, Timing,
+};
 use hosts::{Address, Hostname, InvalidAddress, RecordName};
 use std::str::FromStr;
 use std::time::Duration;
@@ -14,7 +16,7 @@ use std::time::Duration;
 pub(crate) enum Failover {
     /// Set the addresses of a name, their order and their check
     #[command(after_help = SET_HELP)]
-    Set(Set),
+    Set(Box<Set>),
     /// List the failover names, or show the verdicts on one
     #[command(visible_aliases = ["list", "ls"], after_help = SHOW_HELP)]
     Show {
@@ -34,6 +36,9 @@ pub(crate) enum Failover {
     Return {
         /// The name
         name: Hostname,
+        /// Only the list of this site; '' for the list without a site [default: all]
+        #[arg(long)]
+        site: Option<ListSite>,
         #[command(flatten)]
         change: Change,
     },
@@ -90,6 +95,9 @@ pub(crate) struct Set {
     /// The list for the nodes of this site; they fall back to the addresses without a site
     #[arg(long)]
     pub(crate) site: Option<Site>,
+    /// Only if the list still has this version (see `failover show -f json`)
+    #[arg(long, value_name = "VERSION", hide_short_help = true)]
+    pub(crate) if_version: Option<ListVersion>,
     /// Do not ask, also if the list of another site loses its check or its autonomy
     #[arg(long, short, hide_short_help = true)]
     pub(crate) yes: bool,
@@ -120,6 +128,7 @@ impl Set {
             elected,
             autonomous,
             site,
+            if_version: _,
             yes: _,
             timeout: _,
             moves: _,
@@ -156,6 +165,18 @@ pub(crate) struct Explain {
     pub(crate) name: RecordName,
     #[command(flatten)]
     pub(crate) read: Read,
+}
+
+/// The site of one list; `None` for the list without a site.
+#[derive(Clone, Debug)]
+pub(crate) struct ListSite(pub(crate) Option<Site>);
+
+impl FromStr for ListSite {
+    type Err = InvalidPolicy;
+
+    fn from_str(text: &str) -> Result<Self, InvalidPolicy> {
+        Site::parse_optional(text).map(Self)
+    }
 }
 
 /// The value of `--to`: addresses that are answered together.

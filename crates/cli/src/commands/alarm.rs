@@ -87,11 +87,7 @@ pub(super) fn run(command: Alarm, global: &Global, purpose: Purpose) -> ExitCode
 }
 
 /// The stored destination with the name of `wanted`. The node refuses if it has other values.
-async fn find(
-    mut wanted: NewDestination,
-    client: &mut Client,
-) -> Result<Option<Destination>, Failure> {
-    wanted.url = wanted.url.trim_start_matches('\u{feff}').trim().to_owned();
+async fn find(wanted: NewDestination, client: &mut Client) -> Result<Option<Destination>, Failure> {
     let answer = client
         .change_setting(Change::Find(wanted), &new_request()?)
         .await?;

@@ -4,11 +4,11 @@ use super::host::resolve;
 use super::prompt::confirm_loss;
 use super::wait;
 use super::without_quorum::consistency_of;
-use crate::args::failover::{Explain, Failover, OfMachines};
+use crate::args::failover::{Explain, Failover, ListSite, OfMachines};
 use crate::args::host::HostRef;
 use client::output::{Format, Output};
 use client::{Client, View};
-use hosts::failover::{FailoverCommand, SetFailover};
+use hosts::failover::{ExpectedList, FailoverCommand, SetFailover};
 use reports::escape_controls;
 use reports::failover::OneName;
 use reports::failure::Failure;
@@ -20,6 +20,7 @@ pub(super) async fn run(
 ) -> Result<(), Failure> {
     let was_staging = client.session().is_some();
     client.enter(None);
+    let mut expected = None;
     let (command, flags) = match command {
         Failover::Show { name, read } => {
             let consistency = consistency_of(read, client).await?;
@@ -40,6 +41,7 @@ pub(super) async fn run(
             if !set.yes && set.change.request_since.is_none() {
                 confirm_losses(&command, client).await?;
             }
+            expected = set.if_version.map(ExpectedList::Version);
             (FailoverCommand::Set(command), set.change)
         }
         Failover::Drain(OfMachines { machines, change }) => {
@@ -48,7 +50,10 @@ pub(super) async fn run(
         Failover::Resume(OfMachines { machines, change }) => {
             (FailoverCommand::resume(machines), change)
         }
-        Failover::Return { name, change } => (FailoverCommand::Return { name }, change),
+        Failover::Return { name, site, change } => match site {
+            Some(ListSite(site)) => (FailoverCommand::ReturnList { name, site }, change),
+            None => (FailoverCommand::Return { name }, change),
+        },
         Failover::Delete { name, site, change } => (FailoverCommand::Delete { name, site }, change),
     };
     if was_staging {
@@ -56,7 +61,7 @@ pub(super) async fn run(
     }
     let request = wait::request(&flags, client)?;
     let is_exclusive = matches!(&command, FailoverCommand::Set(set) if set.mode().is_exclusive());
-    output.committed(client.change_failover(command, &request).await?)?;
+    output.committed(client.change_failover(command, expected, &request).await?)?;
     if is_exclusive {
         output.note(NO_FENCING);
     }
@@ -79,7 +84,7 @@ pub(super) async fn explain(
             consistency,
             at: None,
         };
-        let hosts = client.search_hosts(&format!("name:{name}"), view).await?;
+        let hosts = client.hosts_named(&name.hostname, view).await?;
         explanation.add_homes(&name, &hosts.value);
     }
     if output.format() == Format::Table {

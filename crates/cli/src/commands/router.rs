@@ -93,6 +93,7 @@ pub(super) async fn add(
         user: arguments.user.unwrap_or_default(),
         host_key: arguments.host_key.unwrap_or_default(),
         domains: arguments.domain,
+        only_create: false,
     };
     let mut earlier = None;
     if copy.is_some() && !request.host_key.is_empty() {

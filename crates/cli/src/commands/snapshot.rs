@@ -88,7 +88,9 @@ pub(super) async fn run(
                 output.warn(&tried.warnings);
                 return output.report(&tried);
             }
-            let done = client.roll_back(id, &wait::request(&change, client)?).await;
+            let done = client
+                .roll_back(id, None, &wait::request(&change, client)?)
+                .await;
             output.committed(done.map_err(|failure| repeat_by_id(failure, &snapshot, id))?)
         }
         Snapshot::Delete { snapshot, change } => {

@@ -16,10 +16,7 @@ fn the_question_comes_before_the_change_is_sent() {
         "{shown}"
     );
     // The reads check the quorum, and look for an address to replace and for followed names.
-    assert_eq!(
-        methods(&setup.node),
-        ["ListHosts", "SearchHosts", "ListHosts"]
-    );
+    assert_eq!(methods(&setup.node), ["ListHosts"; 3]);
     assert!(setup.node.limits()[0].unwrap() < 1.0);
 
     let shown = typed(&setup, &[], ADD, "y\n");

@@ -109,9 +109,12 @@ impl Client {
     /// Changes a destination of alarms, or the schedule of backups.
     pub async fn change_setting(
         &mut self,
-        change: Change,
+        mut change: Change,
         key: &RequestKey,
     ) -> Result<Answer<pb::ChangeSettingResponse>, Failure> {
+        if let Change::Add(new) | Change::Find(new) = &mut change {
+            new.url = new.url.trim_start_matches('\u{feff}').trim().to_owned();
+        }
         let message = pb::ChangeSettingRequest {
             change: Some(change),
         };
@@ -139,10 +142,9 @@ impl Client {
     /// Adds a destination of alarms, and lets every node test it. The destination stays also if no test arrives.
     pub async fn add_destination(
         &mut self,
-        mut new: pb::NewDestination,
+        new: pb::NewDestination,
         key: &RequestKey,
     ) -> Result<Tested, Failure> {
-        new.url = new.url.trim_start_matches('\u{feff}').trim().to_owned();
         let answer = self.change_setting(Change::Add(new), key).await?;
         let added = answer.value.destination.map(Destination::from);
         let name = added.as_ref().map_or("", |it| &it.name);

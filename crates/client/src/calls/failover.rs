@@ -2,24 +2,26 @@
 
 use super::Failover;
 use crate::{CHANGE, Client, Committed, READ, Request, RequestKey};
-use hosts::failover::{FailoverCommand, Machine, SetFailover, Site};
+use hosts::failover::{ExpectedList, FailoverCommand, Machine, SetFailover, Site};
 use hosts::{Hostname, RecordName, Revision};
+use proto::Reason;
 use proto::cluster::CompareRequest;
 use proto::convert::Consistency;
-use proto::failover as pb;
+use proto::failover::{self as pb, change_failover_if_request::Change};
 use reports::failover::{Effect, Explanation, FailoverChanged, FailoverPreview, Names, Probed};
 use reports::failure::Failure;
 use tokio::time::{Instant, sleep};
 
 impl Client {
     /// Changes failover names, and returns their new answers. If the request waits for the publication of a name with
-    /// a check, it also waits for the first probes.
+    /// a check, it also waits for the first probes. With `expected`, a set or a deletion needs its list in that state.
     pub async fn change_failover(
         &mut self,
         command: FailoverCommand,
+        expected: Option<ExpectedList>,
         request: &Request,
     ) -> Result<Committed<FailoverChanged>, Failure> {
-        let answer = self.send_failover(&command, &request.key).await?;
+        let answer = self.send_failover(&command, expected, &request.key).await?;
         // The report says what each name resolves to, and a script stops a drained server next.
         let request = request.awaiting_reloads();
         let mut done = self
@@ -65,17 +67,28 @@ impl Client {
     async fn send_failover(
         &mut self,
         command: &FailoverCommand,
+        expected: Option<ExpectedList>,
         key: &RequestKey,
     ) -> Result<pb::ChangeFailoverResponse, Failure> {
         let what = &operation(command);
         let answer = match command {
             FailoverCommand::Set(set) => {
                 let message = pb::SetFailoverRequest::from(set);
+                if let Some(expected) = expected {
+                    return self
+                        .send_if(what, Change::Set(message), expected, key)
+                        .await;
+                }
                 self.change(what, key, CHANGE, message, Failover::set_failover)
             }
             FailoverCommand::Delete { name, site } => {
                 let (name, site) = (name.to_string(), Site::text_of(site.as_ref()));
                 let message = pb::DeleteFailoverRequest { name, site };
+                if let Some(expected) = expected {
+                    return self
+                        .send_if(what, Change::Delete(message), expected, key)
+                        .await;
+                }
                 self.change(what, key, CHANGE, message, Failover::delete_failover)
             }
             FailoverCommand::Drain { address } => {
@@ -101,8 +114,37 @@ impl Client {
                 let message = pb::ReturnFailoverRequest { name };
                 self.change(what, key, CHANGE, message, Failover::return_failover)
             }
+            FailoverCommand::ReturnList { name, site } => {
+                let message = pb::ReturnFailoverListRequest {
+                    name: name.to_string(),
+                    site: Site::text_of(site.as_ref()),
+                };
+                self.change(what, key, CHANGE, message, Failover::return_failover_list)
+            }
         };
         Ok(answer.await?.value)
+    }
+
+    async fn send_if(
+        &mut self,
+        what: &str,
+        change: Change,
+        expected: ExpectedList,
+        key: &RequestKey,
+    ) -> Result<pb::ChangeFailoverResponse, Failure> {
+        let message = pb::ChangeFailoverIfRequest {
+            change: Some(change),
+            version: match expected {
+                ExpectedList::Absent => String::new(),
+                ExpectedList::Version(version) => version.to_string(),
+            },
+        };
+        match self.change(what, key, CHANGE, message, Failover::change_failover_if).await {
+            Ok(answer) => Ok(answer.value),
+            Err(failure) if failure.reason == Reason::VersionMismatch => Err(failure
+                .hint("read it again with `router-hosts failover show -f json`, and repeat with its version")),
+            Err(failure) => Err(failure),
+        }
     }
 
     /// Reads what `set` would take from the lists of other sites.
@@ -161,6 +203,8 @@ fn operation(command: &FailoverCommand) -> String {
         FailoverCommand::Resume { address } => format!("resume {address}"),
         FailoverCommand::DrainAll { machines } => format!("drain {}", Machine::listed(machines)),
         FailoverCommand::ResumeAll { machines } => format!("resume {}", Machine::listed(machines)),
-        FailoverCommand::Return { name } => format!("return {name}"),
+        FailoverCommand::Return { name } | FailoverCommand::ReturnList { name, .. } => {
+            format!("return {name}")
+        }
     }
 }

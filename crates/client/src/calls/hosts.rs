@@ -132,9 +132,8 @@ impl Client {
         hostname: &Hostname,
         key: &RequestKey,
     ) -> Result<Option<Revision>, Failure> {
-        let patch = |host: &Host| HostPatch {
+        let patch = HostPatch {
             hostname: Some(hostname.clone()),
-            aliases: Some(host.aliases_after_rename(hostname)),
             ..HostPatch::default()
         };
 
@@ -144,12 +143,7 @@ impl Client {
             for host in hosts {
                 let part = key.part(&host.id.to_string())?;
                 let staged = self
-                    .update_host(
-                        &HostRef::Id(host.id),
-                        &patch(host),
-                        Some(host.version),
-                        &part,
-                    )
+                    .update_host(&HostRef::Id(host.id), &patch, Some(host.version), &part)
                     .await?;
                 self.consequences.extend(staged.value.warnings);
                 revision = staged.revision;
@@ -160,7 +154,7 @@ impl Client {
         let edit = |host: &Host| v1::HostEdit {
             edit: Some(v1::host_edit::Edit::Update(v1::UpdateHostRequest {
                 expected_version: Some(host.version.to_string()),
-                ..v1::UpdateHostRequest::from((&HostRef::Id(host.id), &patch(host)))
+                ..v1::UpdateHostRequest::from((&HostRef::Id(host.id), &patch))
             })),
         };
         let message = v1::EditHostsRequest {
@@ -205,10 +199,38 @@ impl Client {
             edit_token: self.edit_token(),
             consistency: listing.view.consistency.to_wire(),
             at_revision: listing.view.at_revision(),
+            name: None,
+            whole_names: false,
         };
         let add = each(|v1::ListHostsResponse { entry }| host(entry));
         let answer = self.collect("list hosts", STREAM, message, Hosts::list_hosts, add);
         answer.await
+    }
+
+    /// Lists the hosts with this whole hostname or alias, by address.
+    pub async fn hosts_named(
+        &mut self,
+        name: &Hostname,
+        view: View,
+    ) -> Result<Answer<Vec<Host>>, Failure> {
+        let message = v1::ListHostsRequest {
+            name: Some(name.to_string()),
+            // A node of version 0.10.0 ignores `name`. With this filter, it also sends the hosts with longer names.
+            filter: Some(format!("name:{name}")),
+            edit_token: self.edit_token(),
+            consistency: view.consistency.to_wire(),
+            at_revision: view.at_revision(),
+            ..v1::ListHostsRequest::default()
+        };
+        let add = each(|v1::ListHostsResponse { entry }| host(entry));
+        let what = "search for hosts";
+        let mut found: Answer<Vec<Host>> = self
+            .collect(what, STREAM, message, Hosts::list_hosts, add)
+            .await?;
+        found
+            .value
+            .retain(|host| host.names().any(|own| own == name));
+        Ok(found)
     }
 
     /// Lists the hosts that match a query, by address and then by name.

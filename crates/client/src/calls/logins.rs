@@ -32,7 +32,11 @@ impl Client {
             Action::CreateToken(_) => {
                 "if `router-hosts token list` has it, revoke it, and create it again"
             }
-            Action::RevokeToken(_) | Action::SetTokenRole(_) => "see `router-hosts token list`",
+            Action::RevokeToken(_)
+            | Action::SetTokenRole(_)
+            | Action::ReplaceRole(pb::RoleReplacement { is_token: true, .. }) => {
+                "see `router-hosts token list`"
+            }
             _ => "see `router-hosts user list`",
         };
         let message = ChangeLoginRequest {

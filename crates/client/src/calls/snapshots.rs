@@ -2,8 +2,10 @@
 
 use super::{History, Hosts, each, malformed, parsed, unreadable};
 use crate::{CHANGE, Call, Client, Committed, READ, Request, STREAM};
-use hosts::{Difference, Host, RollbackCounts, Snapshot, SnapshotId};
-use proto::convert::{Consistency, CreateSnapshot, RollBack, difference_from_wire};
+use hosts::{Difference, Host, Revision, RollbackCounts, Snapshot, SnapshotId};
+use proto::convert::{
+    Consistency, CreateSnapshot, RollBack, RollBackIfUnchanged, difference_from_wire,
+};
 use proto::history::show_snapshot_response::Payload;
 use proto::{history, v1};
 use reports::failure::Failure;
@@ -80,22 +82,35 @@ impl Client {
     }
 
     /// Restores the hosts of a snapshot, as one change. The cluster keeps the previous state in a new snapshot.
+    /// With `unchanged_since`, only if no host or record has changed after that revision.
     pub async fn roll_back(
         &mut self,
         to: SnapshotId,
+        unchanged_since: Option<Revision>,
         request: &Request,
     ) -> Result<Committed<RolledBack>, Failure> {
         let what = format!("roll back to snapshot {to}");
         let dry_run = false;
-        let message = v1::RollbackToSnapshotRequest::from(RollBack { to, dry_run });
         // A rollback may change as many hosts as an import.
-        let answer = self.change(
-            &what,
-            &request.key,
-            STREAM,
-            message,
-            Hosts::rollback_to_snapshot,
-        );
+        let answer = if let Some(since) = unchanged_since {
+            let message = v1::RollbackIfUnchangedRequest::from(&RollBackIfUnchanged { to, since });
+            self.change(
+                &what,
+                &request.key,
+                STREAM,
+                message,
+                Hosts::rollback_if_unchanged,
+            )
+        } else {
+            let message = v1::RollbackToSnapshotRequest::from(RollBack { to, dry_run });
+            self.change(
+                &what,
+                &request.key,
+                STREAM,
+                message,
+                Hosts::rollback_to_snapshot,
+            )
+        };
         let counts = answer.await?.try_map(|answer| counts(answer, dry_run))?;
         let request = request.comparing(counts.value.records.total() > 0);
         let done = self.finish(&request, counts.revision).await?;

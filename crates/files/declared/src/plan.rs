@@ -7,11 +7,12 @@ pub(crate) mod merge;
 pub(crate) mod reverse;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 
 use hosts::failover::{Mode, Policy};
 use hosts::{
     Aliases, Command, Data, Hasher, Home, Host, HostEdit, HostFields, HostId, Hostname, Mac,
-    RecordName, RecordSet, Tag, hex, sort,
+    RecordName, RecordSet, Revision, Tag, hex, sort,
 };
 
 use self::reverse::{Reorder, ReverseNames};
@@ -239,6 +240,12 @@ impl Plan {
             (None, fields) => fields.map(HostEdit::Add),
         };
         self.writes().into_iter().filter_map(edit).collect()
+    }
+
+    /// The command that the leader gets for a plan that was made at `since`. It changes no wildcard with its host.
+    pub fn command(&self, since: Revision) -> Command {
+        let import = Arc::new(Command::Edits(self.edits()));
+        Command::IfUnchanged { since, import }
     }
 
     /// The present id and the new fields of each edit, in the order of the file. New hosts get their ids in that order.

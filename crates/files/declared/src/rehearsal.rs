@@ -43,7 +43,7 @@ pub fn rehearse(plan: &Plan, rows: Vec<Host>) -> Result<Rehearsal, RehearsalErro
         });
     }
     let before = projection_of(rows)?;
-    let command = Command::Edits(plan.edits());
+    let command = plan.command(before.revision());
     let (decision, denied_to_editor) = match decide(&before, &command, editor_stamp(&before)) {
         Err(rejection) if is_denied(&rejection) => {
             (decide(&before, &command, stamp(&before))?, Some(rejection))

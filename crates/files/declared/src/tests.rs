@@ -8,8 +8,6 @@ mod plans;
 mod property;
 mod schema;
 
-use std::sync::Arc;
-
 use hosts::{Command, Host, HostFields, Projection, Rejection, Timestamp, WarningCode};
 
 use crate::{Declaration, Plan, parse, plan};
@@ -57,10 +55,7 @@ impl Cluster {
     }
 
     fn command(&self, text: &str) -> Command {
-        Command::IfUnchanged {
-            since: self.0.revision(),
-            import: Arc::new(Command::Edits(self.plan(text).edits())),
-        }
+        self.plan(text).command(self.0.revision())
     }
 
     fn apply(&mut self, text: &str) {

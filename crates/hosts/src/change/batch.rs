@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::change::decide::{Draft, Drafted, NewIds, delete, unconditional, update, update_events};
+use crate::change::expiry::Lifetime;
 use crate::change::{Command, EditCounts, Event, Expected, HostPatch, Outcome, Rejection, Reply};
 use crate::digest::{CanonicalEncoder, Fingerprint};
 use crate::failover::{Mode, with_failover};
@@ -16,6 +17,12 @@ use crate::value::{Revision, Stamp};
 pub enum HostEdit {
     /// Add a host.
     Add(HostFields),
+    /// Add a host that the leader deletes again.
+    AddExpiring {
+        host: HostFields,
+        /// The time until its end.
+        lifetime: Lifetime,
+    },
     /// Change some fields.
     Update {
         /// The host or record.
@@ -54,6 +61,7 @@ impl HostEdit {
     pub(crate) fn alone(&self) -> Command {
         match self.clone() {
             Self::Add(host) | Self::Replace { fields: host, .. } => Command::AddHost(host),
+            Self::AddExpiring { host, lifetime } => Command::AddExpiring { host, lifetime },
             Self::Update {
                 id,
                 patch,
@@ -79,9 +87,12 @@ pub(crate) fn draft(
     let mut ids = NewIds::new(hosts, stamp);
     for edit in edits {
         let (drafted, is_record, of_hosts, of_records) = match edit {
-            HostEdit::Add(host) => {
+            HostEdit::Add(host) | HostEdit::AddExpiring { host, .. } => {
                 let id = ids.next_id();
-                let fields = as_stored(host, stamp);
+                let mut fields = as_stored(host, stamp);
+                if let HostEdit::AddExpiring { lifetime, .. } = edit {
+                    fields = lifetime.given_to(&fields, stamp.time());
+                }
                 let added =
                     unconditional(vec![Event::HostCreated { id, fields }], Reply::Added(id));
                 (
@@ -188,7 +199,10 @@ pub(crate) fn check_names_unchanged(
     let mut ids = BTreeSet::new();
     let mut rows: Vec<&HostFields> = Vec::new();
     for edit in edits {
-        if let HostEdit::Add(fields) | HostEdit::Replace { fields, .. } = edit {
+        if let HostEdit::Add(fields)
+        | HostEdit::AddExpiring { host: fields, .. }
+        | HostEdit::Replace { fields, .. } = edit
+        {
             rows.push(fields);
         }
         if let HostEdit::Replace { id, .. }

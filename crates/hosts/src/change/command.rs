@@ -11,7 +11,7 @@ use crate::change::batch::HostEdit;
 use crate::change::expiry::Lifetime;
 use crate::digest::{CanonicalEncoder, Fingerprint};
 use crate::dynamic_update::NameUpdate;
-use crate::failover::{FailoverCommand, Judgement, Rejoin, Site, with_site};
+use crate::failover::{ExpectedList, FailoverCommand, Judgement, Rejoin, Site, with_site};
 use crate::host::{Host, HostFields, HostId};
 use crate::record::{Data, Record, RecordCommand, RecordImport, Ttl};
 use crate::snapshot::{Label, SnapshotId};
@@ -59,13 +59,14 @@ pub enum Command {
         mode: ConflictMode,
         /// Whether an exact import may delete all hosts.
         delete_all: bool,
-        /// The records to import in the same change; `None` leaves all records alone.
+        /// The records to import in the same change; `None` imports none.
         records: Option<RecordImport>,
     },
-    /// An import that is rejected if a host or record has changed since its preview.
+    /// A command that is rejected if a host or record has changed since its preview.
     IfUnchanged {
         since: Revision,
-        /// A [`Command::ImportHosts`]; or [`Command::Edits`], for which only changes of their names and owners count.
+        /// A [`Command::ImportHosts`] or a [`Command::RollBack`]; or [`Command::Edits`], for which only changes of their names
+        /// and owners count.
         import: Arc<Self>,
     },
     /// A command that [can move](Self::can_move), and moves the followed names that it edits to the cluster.
@@ -98,6 +99,14 @@ pub enum Command {
         /// The targets that pass their checks, and only wait for the verdict "up". A drain counts on them. Needs format 16.
         waiting: Vec<crate::failover::Target>,
     },
+    /// As `FailoverWithout`, for a set or a deletion that needs its list as the caller has read it. The condition is no
+    /// part of the fingerprint.
+    FailoverIf {
+        command: FailoverCommand,
+        /// The sites without a node.
+        sites: Vec<Site>,
+        expected: ExpectedList,
+    },
     /// Change verdicts. Only the leader itself sends it.
     Judge(Vec<Judgement>),
     /// Raise the serial above those that a node has served. Only that node sends it.
@@ -113,7 +122,7 @@ pub enum Command {
 pub struct HostPatch {
     /// A new address.
     pub address: Option<Address>,
-    /// A new first name.
+    /// A new first name. The short alias follows it, unless the patch has `aliases`.
     pub hostname: Option<Hostname>,
     /// New aliases, which replace all old ones.
     pub aliases: Option<Aliases>,
@@ -156,6 +165,7 @@ impl HostPatch {
         } = self.clone();
         let old = host.fields.clone();
         let data = address.map(Data::Address).or(record.map(Data::Record));
+        let aliases = aliases.or_else(|| Some(host.aliases_after_rename(hostname.as_ref()?)));
         HostFields {
             data: data.unwrap_or(old.data),
             hostname: hostname.unwrap_or(old.hostname),
@@ -252,8 +262,23 @@ impl Command {
                 | Self::Edits(_)
                 | Self::Failover(_)
                 | Self::FailoverWithout { .. }
+                | Self::FailoverIf { .. }
                 | Self::Record(_)
         )
+    }
+
+    /// Whether the wildcards of the hosts that it edits change with them. A plan, an exact import and a reversal state
+    /// their wildcards themselves.
+    pub(crate) fn takes_wildcards_along(&self) -> bool {
+        match self {
+            Self::UpdateHost { .. } | Self::DeleteHost { .. } | Self::Edits(_) => true,
+            Self::ImportHosts { mode, .. } => !mode.is_exact(),
+            Self::IfUnchanged { import, .. } => {
+                !matches!(**import, Self::Edits(_)) && import.takes_wildcards_along()
+            }
+            Self::Moving(edit) => edit.takes_wildcards_along(),
+            _ => false,
+        }
     }
 
     /// The command inside [`Self::Moving`], or else itself.
@@ -319,6 +344,7 @@ impl Command {
             | Self::Expire
             | Self::Failover(_)
             | Self::FailoverWithout { .. }
+            | Self::FailoverIf { .. }
             | Self::Rejoin(_)
             | Self::Record(_)
             | Self::Withdraw => size_of::<Self>(),
@@ -413,9 +439,9 @@ impl Command {
                 encoder.bytes(edit.fingerprint().as_bytes())
             }),
             Self::Trust(command) => command.add_to(encoder.byte(9)),
-            Self::Failover(command) | Self::FailoverWithout { command, .. } => {
-                command.add_to(encoder.byte(10))
-            }
+            Self::Failover(command)
+            | Self::FailoverWithout { command, .. }
+            | Self::FailoverIf { command, .. } => command.add_to(encoder.byte(10)),
             Self::Judge(judgements) => encoder
                 .byte(11)
                 .list(judgements, CanonicalEncoder::judgement),

@@ -11,7 +11,7 @@ use crate::change::plan::{Plan, check_version, plan};
 use crate::change::undo::undo;
 use crate::change::{
     Answer, Change, Command, Decision, DeleteReason, DropReason, Event, Expected, HostPatch,
-    Outcome, Rejection, Reply, batch, followed,
+    Outcome, Rejection, Reply, batch, followed, twins,
 };
 use crate::failover::{self, FailoverRejection};
 use crate::host::{Host, HostFields, HostId};
@@ -47,31 +47,43 @@ pub fn decide_within(
     stamp: Stamp,
     retention: &Retention,
 ) -> Result<Decision, Rejection> {
-    let may_move = matches!(command, Command::Moving(_));
-    decide_moving(hosts, stamp, retention, may_move, |stamp| {
+    let reach = Reach {
+        may_move: matches!(command, Command::Moving(_)),
+        takes_wildcards: command.takes_wildcards_along(),
+    };
+    decide_moving(hosts, stamp, retention, reach, |stamp| {
         draft(hosts, command, stamp, retention)
     })
 }
 
-/// As [`decide_moving`], for a request that moves no name.
+/// The rows that a request changes besides its own.
+#[derive(Copy, Clone, Default)]
+pub(crate) struct Reach {
+    /// Whether the followed names that it edits may move to the cluster.
+    pub(crate) may_move: bool,
+    /// Whether wildcards change with their hosts.
+    pub(crate) takes_wildcards: bool,
+}
+
+/// As [`decide_moving`], for a request that changes only its own rows.
 pub(crate) fn decide_with<E: From<Rejection>>(
     hosts: &Projection,
     stamp: Stamp,
     retention: &Retention,
     draft: impl FnOnce(&Stamp) -> Result<Drafted, E>,
 ) -> Result<Decision, E> {
-    decide_moving(hosts, stamp, retention, false, draft)
+    decide_moving(hosts, stamp, retention, Reach::default(), draft)
 }
 
 /// Decides a request with the result of `draft`, unless the request was answered before. Adds the events of the
 /// retention and checks that `hosts` accepts the change. Only an admin may add a target, by whichever command: every
 /// node sends probes to it. The same holds for a change of a reservation. A token with a domain changes only names in it.
-/// A name that follows a resolver is edited there, or moves to the cluster with `may_move`.
+/// A name that follows a resolver is edited there, or moves to the cluster with [`Reach::may_move`].
 pub(crate) fn decide_moving<E: From<Rejection>>(
     hosts: &Projection,
     mut stamp: Stamp,
     retention: &Retention,
-    may_move: bool,
+    reach: Reach,
     draft: impl FnOnce(&Stamp) -> Result<Drafted, E>,
 ) -> Result<Decision, E> {
     if let Some(answer) = hosts.repeated_answer(&stamp.by, &stamp.request, &stamp.fingerprint)? {
@@ -103,6 +115,9 @@ pub(crate) fn decide_moving<E: From<Rejection>>(
         stamp,
     };
     let mut planned = plan_replacing_automatic(hosts, &mut change)?;
+    if reach.takes_wildcards && twins::take_wildcards_along(hosts, &mut change, &planned) {
+        planned = plan_replacing_automatic(hosts, &mut change)?;
+    }
     trust::check_domain(hosts, &change, &planned)?;
     let needed_move = followed::needed_move(hosts, &change, &planned).map_err(Rejection::from)?;
     if let Some((needed, _)) = &needed_move {
@@ -121,7 +136,7 @@ pub(crate) fn decide_moving<E: From<Rejection>>(
     }
     // This comes last, so that nobody is asked about a change that would fail.
     match needed_move {
-        Some((_, rejection)) if !may_move => Err(Rejection::from(rejection).into()),
+        Some((_, rejection)) if !reach.may_move => Err(Rejection::from(rejection).into()),
         _ => Ok(Decision::Commit(change)),
     }
 }
@@ -257,6 +272,14 @@ fn draft(
             sites,
             waiting,
         } => failover::draft(hosts, command, sites, waiting, stamp)?,
+        Command::FailoverIf {
+            command,
+            sites,
+            expected,
+        } => {
+            expected.check(hosts, command)?;
+            failover::draft(hosts, command, sites, &[], stamp)?
+        }
         Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
         Command::Rejoin(rejoin) => failover::rejoin(rejoin, stamp)?,
         Command::UpdateNames(names) => crate::dynamic_update::draft(hosts, names, stamp)?,

@@ -1,18 +1,17 @@
 //! Moves followed names to the cluster, as part of the change that edits them (ADR 90).
 //!
-//! The rows lose the tag of their resolver, whose machine then disables their entries. One `address=` line of dnsmasq
-//! and one `redirect` zone of Unbound become a host and a wildcard with the same address: those are *twins*, and an edit
-//! of one changes the other.
+//! The rows lose the tag of their resolver, whose machine then disables their entries. Followed [twins](super::twins)
+//! have one entry, so an edit of either changes the other.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use crate::change::decide::update_events;
 use crate::change::plan::Plan;
-use crate::change::{Change, DeleteReason, Event, Expected, FollowedRejection, MoveAdvice};
+use crate::change::twins::{after_edit_of_twin, are_twins, change_or_delete};
+use crate::change::{Change, FollowedRejection, MoveAdvice};
 use crate::counted;
 use crate::host::{Host, HostFields, HostId};
-use crate::record::{Data, Record, RecordName};
+use crate::record::RecordName;
 
 /// Followed rows that leave their resolvers together. A name has one home, and twins have one entry.
 #[derive(Clone, Debug)]
@@ -120,90 +119,20 @@ impl<'a> Move<'a> {
                 continue;
             }
 
-            let id = row.id;
-            let version = row.version;
-            change.expected.push(Expected { id, version });
             let edited_twin = self
                 .twins_of(row)
                 .find(|twin| plan.touched.contains_key(&twin.id));
             let wanted = match edited_twin {
-                Some(twin) => after_edit_of_twin(row, twin, plan),
+                Some(twin) => after_edit_of_twin(released(row), twin, plan),
                 None => Some(released(row)),
             };
-            match wanted {
-                Some(fields) => change.events.extend(update_events(row, &fields)),
-                None => change.events.push(Event::HostDeleted {
-                    id,
-                    reason: DeleteReason::Requested,
-                    old: Arc::new(row.clone()),
-                }),
-            }
+            change_or_delete(row, wanted.as_ref(), change);
         }
     }
 
     fn twins_of(&self, row: &Host) -> impl Iterator<Item = &'a Host> {
         self.rows().filter(move |other| are_twins(row, other))
     }
-}
-
-fn are_twins(one: &Host, other: &Host) -> bool {
-    let (host, wildcard) = if one.data.is_wildcard() {
-        (other, one)
-    } else {
-        (one, other)
-    };
-    let Some(address) = host.address() else {
-        return false;
-    };
-    wildcard.data.is_wildcard()
-        && wildcard.record().and_then(Record::ip) == Some(address.ip())
-        && host.names().any(|name| *name == wildcard.hostname)
-}
-
-/// The fields of `row` once `plan` has edited its `twin`; `None` if it is deleted, too.
-fn after_edit_of_twin(row: &Host, twin: &Host, plan: &Plan) -> Option<HostFields> {
-    let mut fields = released(row);
-    let hostname = if row.data.is_wildcard() {
-        &row.hostname
-    } else {
-        &twin.hostname
-    };
-    // A host with further names or a reservation is more than a half of one entry, so it takes only the address.
-    let is_half = row.aliases.is_empty() && row.mac.is_none();
-
-    // A plan can replace a row by another one, so the name tells what has become of the twin.
-    let written = plan.touched.values().filter_map(|row| row.after.as_deref());
-    let successors = Vec::from_iter(written.filter(|new| {
-        new.data.is_wildcard() == twin.data.is_wildcard()
-            && new.data.kind().gives_address()
-            && new.names().any(|name| name == hostname)
-    }));
-    let edited = plan
-        .touched
-        .get(&twin.id)
-        .and_then(|row| row.after.as_deref());
-    let new = match (edited, successors.as_slice()) {
-        (Some(new), [_, ..]) if successors.contains(&new) => new,
-        (Some(renamed), []) if twin.hostname == *hostname => {
-            fields.hostname = renamed.hostname.clone();
-            renamed
-        }
-        (_, []) if is_half => return None,
-        (_, [new]) => new,
-        _ => return Some(fields),
-    };
-
-    // A wildcard can express neither a failover, a site nor a CNAME as its twin has it.
-    let is_address = new.address().is_some() || new.record().and_then(Record::ip).is_some();
-    if !is_address || new.policy.is_some() {
-        return Some(fields);
-    }
-    let data = Data::from_wire(new.data.kind(), row.data.is_wildcard(), &new.data.rdata());
-    fields.data = data.expect("the bytes are those of an address");
-    if is_half {
-        fields.enabled = new.enabled;
-    }
-    Some(fields)
 }
 
 fn released(row: &Host) -> HostFields {

@@ -45,7 +45,6 @@ crate::text_enum! {
         NoDhcpServer = "NO_DHCP_SERVER",
         NoPrefix = "NO_PREFIX",
         NoThirdVote = "NO_THIRD_VOTE",
-        OldShortName = "OLD_SHORT_NAME",
         /// A router adds its domain to a short name, and the resolver of a node does not.
         OnlyAtRouter = "ONLY_AT_ROUTER",
         OtherFamily = "OTHER_FAMILY",
@@ -79,7 +78,6 @@ crate::text_enum! {
         UnknownSite = "UNKNOWN_SITE",
         /// A CNAME points to a name that the cluster does not have.
         UnknownTarget = "UNKNOWN_TARGET",
-        WildcardStays = "WILDCARD_STAYS",
     }
 }
 

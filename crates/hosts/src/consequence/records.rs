@@ -1,7 +1,6 @@
 //! The consequences that follow from the rules of DNS.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::{Consequences, Step, WarningCode};
@@ -65,10 +64,6 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
             lost.push(row.name());
         }
         warnings.extend(step.lost_targets(lost, &mut visited));
-        warnings.extend(
-            old.into_iter()
-                .flat_map(|old| step.wildcards_left_behind(old, new)),
-        );
         for (reason, message) in warnings {
             if seen.insert(message.clone()) {
                 found.add(reason, row, message);
@@ -177,38 +172,6 @@ impl Step<'_> {
         Some((WarningCode::HidesPublicRecords, message))
     }
 
-    /// The wildcards directly below the names of the host `old` that keep an address which those names have lost. One line
-    /// `address=` of dnsmasq becomes such a host and such a wildcard.
-    fn wildcards_left_behind(self, old: &Host, new: Option<&Arc<Host>>) -> Vec<Warning> {
-        let Some(address) = old.address().filter(|_| old.policy.is_none()) else {
-            return Vec::new();
-        };
-        let has_it = |rows: &[&Arc<Host>]| {
-            let mut rows = rows.iter();
-            rows.any(|row| row.enabled && ip_of(row) == Some(address.ip()))
-        };
-        let warning = |name: &Hostname| {
-            let below = self.after.wildcard_of(name.as_str());
-            if !has_it(&below) || has_it(&self.answering(self.after, name)) {
-                return None;
-            }
-            let kept = new.filter(|new| new.names().any(|it| it == name));
-            let remedy = match kept.and_then(|new| new.address()) {
-                Some(now) if now.ip().is_ipv4() == address.ip().is_ipv4() => format!(
-                    "To move them, too, run `router-hosts record update '*.{name}' {now} --old {address}`"
-                ),
-                _ => format!(
-                    "To delete them, too, run `router-hosts record delete '*.{name}' {address}`"
-                ),
-            };
-            let message = format!(
-                "the names below {name} keep the address {address}, because of the wildcard *.{name}. {remedy}"
-            );
-            Some((WarningCode::WildcardStays, message))
-        };
-        old.names().filter_map(warning).collect()
-    }
-
     /// The address family that a new name with `rows` lacks, and had from `wildcard`. A CNAME is meant to answer as its target.
     fn lost_family(
         self,
@@ -291,12 +254,6 @@ fn names(row: &Host) -> Vec<RecordName> {
         wildcard: row.data.is_wildcard(),
     };
     names.map(name).collect()
-}
-
-/// The address of a host, or of a wildcard.
-fn ip_of(row: &Host) -> Option<IpAddr> {
-    let of_host = row.address().map(|it| it.ip());
-    of_host.or_else(|| row.record()?.ip())
 }
 
 /// The nearest wildcard above `name` if it gives an address, and the ancestor of `name` directly below its domain. That

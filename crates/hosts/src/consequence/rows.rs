@@ -14,9 +14,6 @@ use crate::value::{Address, Hostname};
 pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     let (mut doubled, mut addresses) = (BTreeSet::new(), BTreeSet::new());
     for [old, new] in step.rows() {
-        if let Some(old) = old {
-            old_short_name(step, old, new, found);
-        }
         let Some(row) = new else { continue };
         let is_new = |name: &&Hostname| old.is_none_or(|old| old.names().all(|it| it != *name));
         let has_arrived = old.is_none_or(|old| old.data != row.data);
@@ -50,33 +47,6 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
             }
         }
     }
-}
-
-/// Reports a renamed host that keeps its short alias: dnsmasq with `expand-hosts` completes that to the old name.
-fn old_short_name(step: Step<'_>, old: &Host, new: Enabled<'_>, found: &mut Consequences) {
-    let Some(short) = old.short_alias() else {
-        return;
-    };
-    // An import without ids renames a host by deleting it and adding another.
-    let successor = || step.after.host(step.after.owner_of(&old.data, short)?);
-    let Some(row) = new.or_else(successor) else {
-        return;
-    };
-    let keeps_alias = row.enabled && row.aliases.as_slice().contains(short);
-    let has_full_name = row
-        .names()
-        .any(|name| name != short && name.first_label() == short.as_str());
-    if !keeps_alias || has_full_name {
-        return;
-    }
-    let message = format_args!(
-        "{name} still has the alias {short}, so {} may still lead to it: `router-hosts host update {name}@{} \
-         --remove-alias {short}` frees the old name",
-        old.hostname,
-        row.data.notation(),
-        name = row.hostname,
-    );
-    found.add(WarningCode::OldShortName, row, message);
 }
 
 /// Resolvers answer with all addresses of a name, which is a mistake if a device has moved. Among the hosts of a name

@@ -31,6 +31,12 @@ pub enum FailoverCommand {
     ResumeAll { machines: Vec<Machine> },
     /// Move a name with [`Mode::Stay`] to its first healthy address.
     Return { name: Hostname },
+    /// As `Return`, for one list.
+    ReturnList {
+        name: Hostname,
+        /// `None`: the list without a site.
+        site: Option<Site>,
+    },
 }
 
 /// The list of a name for one site, or without a site. Missing hosts are created. The other hosts of the list leave it, and
@@ -155,7 +161,9 @@ impl FailoverCommand {
         match self {
             Self::Drain { address } | Self::Resume { address } => vec![Machine::Address(*address)],
             Self::DrainAll { machines } | Self::ResumeAll { machines } => machines.clone(),
-            Self::Set(_) | Self::Delete { .. } | Self::Return { .. } => Vec::new(),
+            Self::Set(_) | Self::Delete { .. } | Self::Return { .. } | Self::ReturnList { .. } => {
+                Vec::new()
+            }
         }
     }
 
@@ -180,6 +188,9 @@ impl FailoverCommand {
             Self::Drain { address } => encoder.byte(3).address(*address),
             Self::Resume { address } => encoder.byte(4).address(*address),
             Self::Return { name } => encoder.byte(5).text(name.as_str()),
+            Self::ReturnList { name, site } => {
+                encoder.byte(8).text(name.as_str()).site(site.as_ref())
+            }
             Self::DrainAll { machines } => encoder.byte(6).text(&Machine::listed(machines)),
             Self::ResumeAll { machines } => encoder.byte(7).text(&Machine::listed(machines)),
         }

@@ -3,6 +3,7 @@
 use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::alone::Rejoin;
 use super::command::{FailoverCommand, SetFailover};
@@ -47,6 +48,7 @@ pub(crate) fn draft(
             edit.resume(&command.machines())
         }
         FailoverCommand::Return { name } => edit.fail_back(name),
+        FailoverCommand::ReturnList { name, site } => edit.fail_back_list(name, site.as_ref()),
     }?;
     Ok(edit.finish())
 }
@@ -339,6 +341,64 @@ impl<'a> Edit<'a> {
         if self.hosts.failover().sticky_pools_of(name).next().is_some() {
             let name = name.clone();
             self.events.push(Event::StickyPoolReleased { name });
+        }
+        Ok(())
+    }
+
+    fn fail_back_list(
+        &mut self,
+        name: &'a Hostname,
+        site: Option<&Site>,
+    ) -> Result<(), FailoverRejection> {
+        let mut members = self.members(name)?;
+        members.retain(|(host, _)| host.priority_in(site).is_some());
+        if members.is_empty() {
+            let name = name.clone();
+            return Err(FailoverRejection::UnknownName { name });
+        }
+        for (host, failover) in members {
+            self.put_failover(host, failover.healthy_from(self.stamp.at));
+        }
+        if self.hosts.sticky_pool(name, site).is_none() {
+            return Ok(());
+        }
+
+        // The event releases the sticky pools of all sites.
+        for other in self.hosts.failover().sticky_pools_of(name) {
+            if other.site.as_ref() != site {
+                self.keep_answer(name, other.site.as_ref())?;
+            }
+        }
+        let name = name.clone();
+        self.events.push(Event::StickyPoolReleased { name });
+        Ok(())
+    }
+
+    /// Keeps the answer of a list that loses its sticky pool. The host that has been healthy longest wins then, so each
+    /// standby that would win counts as healthy only after this change.
+    fn keep_answer(
+        &mut self,
+        name: &Hostname,
+        site: Option<&Site>,
+    ) -> Result<(), FailoverRejection> {
+        let selection = self.hosts.select(name, site);
+        let Some(answer) = selection.answer().min_by_key(|answer| answer.seniority()) else {
+            return Ok(());
+        };
+        let after_change = self.stamp.at.plus(Duration::from_millis(1));
+        for standby in &selection.candidates {
+            if standby.standing != Standing::Standby || standby.priority.site.as_ref() != site {
+                continue;
+            }
+            if answer.priority.site.as_ref() != site {
+                let name = name.clone();
+                return Err(FailoverRejection::OtherSiteReturns { name });
+            }
+            if let Some(failover) = standby.host.failover()
+                && standby.seniority() < answer.seniority()
+            {
+                self.put_failover(&standby.host, failover.healthy_from(after_change));
+            }
         }
         Ok(())
     }

@@ -80,6 +80,18 @@ pub enum FailoverRejection {
         "{name} has a site or failover, and would belong to more than {POLICY_NAME_HOSTS_MAX} hosts: delete some"
     )]
     TooManyAddresses { name: Hostname },
+    /// The list has another version than the caller has read, or is gone.
+    #[error("the failover of {name} has changed since it was read")]
+    ListChanged { name: Hostname },
+    /// The list that the caller wants to create exists.
+    #[error("{name} has this failover list already")]
+    ListExists { name: Hostname },
+    /// Another site stays on the addresses without a site. No event can keep it there while one list returns.
+    #[error(
+        "another site answers {name} with the addresses without a site, and would return, too: return all sites, or \
+         that one first"
+    )]
+    OtherSiteReturns { name: Hostname },
     /// Another limit would be exceeded.
     #[error(transparent)]
     Limit(FailoverLimit),
@@ -116,7 +128,11 @@ impl FailoverRejection {
             | Self::UnknownAddress { .. }
             | Self::UnknownMachine { .. } => "NO_FAILOVER",
             Self::OtherAddress { .. } | Self::Alias { .. } => "OTHER_ADDRESS",
-            Self::OtherSite { .. } | Self::SeveralLists { .. } => "OTHER_SITE",
+            Self::OtherSite { .. } | Self::SeveralLists { .. } | Self::OtherSiteReturns { .. } => {
+                "OTHER_SITE"
+            }
+            Self::ListChanged { .. } => "VERSION_MISMATCH",
+            Self::ListExists { .. } => "FAILOVER_EXISTS",
             Self::DifferentAliases { .. } => "DIFFERENT_ALIASES",
             Self::LastAddress { .. } => "LAST_ADDRESS",
             Self::InvalidTarget { .. } => "INVALID_TARGET",

@@ -162,10 +162,7 @@ impl Projection {
     }
 
     /// The hosts with this hostname, by address.
-    pub(crate) fn with_hostname<'a>(
-        &'a self,
-        name: &'a Hostname,
-    ) -> impl Iterator<Item = &'a Arc<Host>> {
+    pub fn with_hostname<'a>(&'a self, name: &'a Hostname) -> impl Iterator<Item = &'a Arc<Host>> {
         let named = self.named(name).into_iter();
         named.filter(move |host| host.hostname == *name)
     }
@@ -411,6 +408,11 @@ impl Candidate {
 
     pub(super) fn stay_since(&self) -> Option<Timestamp> {
         self.host.mode()?.stay_since()
+    }
+
+    /// Its order among the healthy hosts of a list without a sticky pool; the lowest is the answer.
+    pub(super) fn seniority(&self) -> Rank {
+        self.rank(&[], [None, None])
     }
 
     fn family(&self) -> &'static str {

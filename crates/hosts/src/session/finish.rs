@@ -7,7 +7,7 @@ use crate::sort;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::change::decide::{Draft, Drafted, decide_moving, difference_events};
+use crate::change::decide::{Draft, Drafted, Reach, decide_moving, difference_events};
 use crate::change::{Decision, EditCounts, Event, Expected, Outcome, Reply};
 use crate::failover::Policy;
 use crate::host::{Host, HostFields, HostId};
@@ -56,8 +56,12 @@ pub fn finish(
     retention: &Retention,
 ) -> Result<Decision, SessionError> {
     let fingerprint = stamp.fingerprint;
-    let may_move = session.as_ref().is_ok_and(|session| session.may_move());
-    let decided = decide_moving(hosts, stamp, retention, may_move, |_| {
+    let reach = Reach {
+        may_move: session.as_ref().is_ok_and(|session| session.may_move()),
+        // They have followed as each command was staged.
+        takes_wildcards: false,
+    };
+    let decided = decide_moving(hosts, stamp, retention, reach, |_| {
         draft(hosts, session?, rebase)
     });
     match decided {

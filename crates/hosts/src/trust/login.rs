@@ -87,6 +87,13 @@ pub enum LoginAction {
     AddToken(NewToken),
     /// Changes the role.
     SetRole(LoginKind, Role),
+    /// Changes the role, unless it has changed since the caller read it.
+    ReplaceRole {
+        kind: LoginKind,
+        /// The role that the caller has read.
+        old: Role,
+        new: Role,
+    },
     /// Removes an account, or revokes a token.
     Remove(LoginKind),
     /// Removes the password of an account, and ends its sessions.

@@ -53,11 +53,6 @@ impl Tag {
     pub fn as_str(&self) -> &str {
         &self.0
     }
-
-    /// Whether a tag that was parsed is the same as this one, which may be stored in another form.
-    pub(crate) fn is(&self, parsed: &Self) -> bool {
-        composed(self.as_str()) == parsed.as_str()
-    }
 }
 
 fn tag_character(c: char) -> bool {
@@ -277,7 +272,7 @@ mod tests {
         let stored = Tag::stored(old).unwrap();
         assert_eq!(stored.as_str(), old);
         let parsed = Tag::parse(old).unwrap();
-        assert!(stored != parsed && stored.is(&parsed));
+        assert!(stored != parsed && composed(stored.as_str()) == parsed.as_str());
         let tags = Tags::new(vec![stored]).unwrap();
         assert_eq!(tags.composed().as_slice(), [parsed]);
     }

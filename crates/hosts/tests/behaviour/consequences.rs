@@ -77,6 +77,7 @@ fn in_each_way(mut leader: Leader, edit: HostEdit) -> Option<Vec<String>> {
     let start = leader.world.clone();
     let command = match edit.clone() {
         HostEdit::Add(host) => Command::AddHost(host),
+        HostEdit::AddExpiring { host, lifetime } => Command::AddExpiring { host, lifetime },
         HostEdit::Update { id, patch, .. } => update(id, patch),
         HostEdit::Delete { id, expected } if start.hosts.host(id)?.is_record() => {
             Command::Record(RecordCommand::Delete { id, expected })
@@ -210,32 +211,6 @@ fn an_update_has_its_consequence_in_each_way() {
         let edit = HostEdit::Update {
             id,
             patch,
-            expected: None,
-        };
-        assert_begins(&in_each_way(leader, edit).unwrap(), expected);
-    }
-}
-
-#[test]
-fn a_rename_that_keeps_the_short_alias_warns_in_each_way() {
-    let kept = "OLD_SHORT_NAME telly.lan still has the alias tv, so tv.lan may still lead to it";
-    for (line, expected) in [
-        ("10.0.0.6 telly.lan tv", kept),
-        ("10.0.0.6 telly.lan telly", ""),
-        ("10.0.0.6 telly.lan tv tv.lan", ""),
-        ("10.0.0.6 tv.home.arpa tv", ""),
-    ] {
-        let leader = leader(&["10.0.0.6 tv.lan tv"]);
-        let without_ids = import(vec![row(line).into()], Vec::new(), ConflictMode::Exact);
-        assert_begins(&run(&mut leader.world.clone(), &without_ids), expected);
-
-        let edit = HostEdit::Update {
-            id: leader.world.hosts.named(&name("tv.lan"))[0].id,
-            patch: HostPatch {
-                hostname: Some(row(line).hostname),
-                aliases: Some(row(line).aliases),
-                ..HostPatch::default()
-            },
             expected: None,
         };
         assert_begins(&in_each_way(leader, edit).unwrap(), expected);

@@ -14,6 +14,7 @@ mod past;
 mod site_verdicts;
 mod sticky_pools;
 mod verdicts;
+mod versions;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

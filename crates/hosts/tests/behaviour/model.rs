@@ -88,6 +88,7 @@ impl Model {
             | Command::Record(_)
             | Command::UpdateNames(_)
             | Command::FailoverWithout { .. }
+            | Command::FailoverIf { .. }
             | Command::Rejoin(_)
             | Command::Judge(_) => unreachable!("they have a model of their own"),
         }

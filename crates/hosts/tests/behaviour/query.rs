@@ -112,7 +112,7 @@ fn a_key_narrows_a_term() {
     assert_eq!(found("tag:site/a"), ["10.0.0.7"]);
     assert_eq!(found("tag:site"), [""; 0]);
     assert_eq!(found("tag:Disk"), ["10.0.0.7"]);
-    assert_eq!(found("tag:disk"), [""; 0]);
+    assert_eq!(found("tag:disk"), ["10.0.0.7"]);
     assert_eq!(found("is:disabled"), ["fd00::7"]);
     assert_eq!(found("is:enabled nas"), ["10.0.0.7", "192.168.1.7"]);
 }
@@ -218,4 +218,20 @@ fn letters_with_marks_are_found_in_either_form() {
         let query = Query::parse(text).unwrap();
         assert_eq!(world.hosts.search(&query).count(), 1, "{text}");
     }
+}
+
+#[test]
+fn a_query_for_a_whole_name_finds_only_its_hosts() {
+    let mut world = world();
+    world.add("10.0.0.1 my-nas.lan");
+    let named = |text: &str, name: &str| Query::parse(text).unwrap().named(name.parse().ok());
+    let count = |query: &Query| world.hosts.search(query).count();
+    assert_eq!(count(&named("", "files.lan")), 1);
+    assert_eq!(count(&named("is:disabled", "nas.lan")), 1);
+
+    let nas = named("", "nas.lan");
+    let found = Vec::from_iter(world.hosts.search(&nas));
+    assert_eq!(found.len(), 3);
+    let rest = world.hosts.search_after(&nas, Some(found[0]));
+    assert_eq!(Vec::from_iter(rest), found[1..]);
 }

@@ -2,6 +2,7 @@
 
 mod answers;
 mod texts;
+mod twins;
 
 use std::sync::Arc;
 use std::time::Duration;

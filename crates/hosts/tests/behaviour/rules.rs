@@ -436,3 +436,21 @@ fn an_id_in_use_is_skipped() {
     let next = HostId::from_u128(first.id.as_u128() + 1);
     assert_eq!(reply, Reply::Added(next));
 }
+
+#[test]
+fn the_short_alias_follows_a_rename_unless_the_patch_has_aliases() {
+    for (given, expected) in [
+        (None, "10.0.0.6 telly.lan telly screen"),
+        (Some("tv"), "10.0.0.6 telly.lan tv"),
+    ] {
+        let mut world = World::new();
+        let id = world.add("10.0.0.6 tv.lan tv screen").id;
+        let patch = HostPatch {
+            hostname: Some(name("telly.lan")),
+            aliases: given.map(aliases),
+            ..HostPatch::default()
+        };
+        world.update(id, patch).unwrap();
+        assert_eq!(world.lines(), [expected]);
+    }
+}

@@ -82,6 +82,7 @@ impl HostsApi {
     ) -> Result<(Response<T>, Warnings), Status> {
         let permit = self.stream_permit(call).await?;
         let view = self.view(&call.metadata, Consistency::Linearizable).await?;
+        self.check_reservable(&command)?;
         let command = call.with_move(Arc::new(command));
         let decided = self.simulate(&view, call.by.clone(), command, None);
         let decision = decided

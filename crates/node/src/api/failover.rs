@@ -10,8 +10,8 @@ use super::warnings::warning;
 use super::{grpc_status, metadata};
 use cluster::Handles;
 use hosts::failover::{
-    Candidate, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover, Site, Standing,
-    Target, Why,
+    Candidate, ExpectedList, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover,
+    Site, Standing, Target, Why,
 };
 use hosts::{
     Command, Consequence, EditCounts, Host, Hostname, Outcome, Projection, RecordMatch,
@@ -27,8 +27,9 @@ use proto::cluster::NodeStatus;
 use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
 use proto::failover::failover_service_server::FailoverService;
 use proto::failover::{
-    Answer, ChangeFailoverResponse, DeleteFailoverRequest, DrainAddressRequest, ExplainRequest,
-    ExplainResponse, MachinesRequest, NodeAnswer, PreviewFailoverResponse, ResumeAddressRequest,
+    Answer, ChangeFailoverIfRequest, ChangeFailoverResponse, DeleteFailoverRequest,
+    DrainAddressRequest, ExplainRequest, ExplainResponse, MachinesRequest, NodeAnswer,
+    PreviewFailoverResponse, ResumeAddressRequest, ReturnFailoverListRequest,
     ReturnFailoverRequest, SetFailoverRequest, ShowFailoverRequest, ShowFailoverResponse,
 };
 use proto::v1::Warning;
@@ -112,6 +113,15 @@ impl FailoverService for FailoverApi {
 
     async fn return_failover(&self, request: Request<ReturnFailoverRequest>) -> Changed {
         self.change(request.map(TryInto::try_into)).await
+    }
+
+    async fn return_failover_list(&self, request: Request<ReturnFailoverListRequest>) -> Changed {
+        self.change(request.map(TryInto::try_into)).await
+    }
+
+    async fn change_failover_if(&self, request: Request<ChangeFailoverIfRequest>) -> Changed {
+        let (call, (command, expected)) = Call::parse(request, Write)?;
+        self.execute(call, command, Some(expected)).await
     }
 
     async fn show_failover(
@@ -208,20 +218,36 @@ impl FailoverService for FailoverApi {
 }
 
 impl FailoverApi {
-    /// Executes a command, and answers with the state of its names.
+    /// Executes a command without a condition.
     async fn change(&self, request: Request<Result<FailoverCommand, InvalidMessage>>) -> Changed {
         let (call, command) = Call::open(request, Write)?;
-        let (command, begun) = (parsed(command)?, self.hosts.begin(&call).await);
+        self.execute(call, parsed(command)?, None).await
+    }
+
+    /// Executes a command, and answers with the state of its names.
+    async fn execute(
+        &self,
+        call: Call,
+        command: FailoverCommand,
+        expected: Option<ExpectedList>,
+    ) -> Changed {
+        let begun = self.hosts.begin(&call).await;
         match &command {
             FailoverCommand::Set(set) => self.check_site(set, &begun.seen).await?,
-            FailoverCommand::Return { name } => self.check_return(&call, name, &begun.seen).await?,
+            FailoverCommand::Return { name } => {
+                self.check_return(&call, name, None, &begun.seen).await?
+            }
+            FailoverCommand::ReturnList { name, site } => {
+                self.check_return(&call, name, Some(site), &begun.seen)
+                    .await?;
+            }
             FailoverCommand::Delete { name, site } => {
                 self.check_delete(&call, name, site.as_ref(), &begun.seen)
                     .await?;
             }
             _ => {}
         }
-        let order = self.order(command.clone(), &begun.seen).await;
+        let order = self.order(command.clone(), expected, &begun.seen).await;
         let aliases_before = aliases_of(&command, &begun.seen);
         let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
@@ -306,7 +332,12 @@ impl FailoverApi {
     }
 
     /// The command for the leader, whose decision knows neither the sites of the nodes nor their opinions.
-    async fn order(&self, command: FailoverCommand, hosts: &Projection) -> Command {
+    async fn order(
+        &self,
+        command: FailoverCommand,
+        expected: Option<ExpectedList>,
+        hosts: &Projection,
+    ) -> Command {
         let nodes = self.cluster.polled();
         let is_drain = matches!(
             command,
@@ -315,6 +346,13 @@ impl FailoverApi {
         let mut sites = vacant_sites(hosts, &nodes);
         if !(is_drain || matches!(command, FailoverCommand::Delete { .. })) {
             sites.clear();
+        }
+        if let Some(expected) = expected {
+            return Command::FailoverIf {
+                command,
+                sites,
+                expected,
+            };
         }
         let waiting = match is_drain {
             true => self.waiting_targets(hosts).await,
@@ -417,15 +455,18 @@ impl FailoverApi {
     }
 
     /// Rejects a return that would leave the name where it is, or would pass over an address that only waits for its verdict.
-    /// The leader's decision cannot do that: the waits are no part of the replicated state.
+    /// The leader's decision cannot do that: the waits are no part of the replicated state. `only` is the site of the
+    /// one list that returns.
     async fn check_return(
         &self,
         call: &Call,
         name: &Hostname,
+        only: Option<&Option<Site>>,
         seen: &Projection,
     ) -> Result<(), Status> {
         let lists = |hosts: &Projection| {
             let sites = hosts.sites_of(name).into_iter();
+            let sites = sites.filter(|site| only.is_none_or(|only| only == site));
             Vec::from_iter(sites.map(|site| hosts.select(name, site.as_ref())))
         };
         if lists(seen)
@@ -576,7 +617,9 @@ fn probing_sites(hosts: &Projection, name: &Hostname, only: Option<&Site>) -> Ve
 fn names_of<'a>(command: &'a FailoverCommand, hosts: &'a Projection) -> Vec<&'a Hostname> {
     match command {
         FailoverCommand::Set(set) => vec![set.name()],
-        FailoverCommand::Delete { name, .. } | FailoverCommand::Return { name } => vec![name],
+        FailoverCommand::Delete { name, .. }
+        | FailoverCommand::Return { name }
+        | FailoverCommand::ReturnList { name, .. } => vec![name],
         FailoverCommand::Drain { .. }
         | FailoverCommand::Resume { .. }
         | FailoverCommand::DrainAll { .. }

@@ -393,6 +393,7 @@ fn taken_name(rejection: &Rejection) -> Option<String> {
             | FailoverRejection::Alias { name, .. }
             | FailoverRejection::OtherSite { name, .. }
             | FailoverRejection::SeveralLists { name, .. }
+            | FailoverRejection::ListExists { name }
             | FailoverRejection::DifferentAliases { name, .. },
         ) => Some(name.to_string()),
         Rejection::Record(Duplicate { name, .. } | CnameNotAlone { name }) => {
@@ -430,12 +431,14 @@ const fn failover_code(rejection: &FailoverRejection) -> Code {
         Is::OtherAddress { .. }
         | Is::OtherSite { .. }
         | Is::SeveralLists { .. }
+        | Is::OtherSiteReturns { .. }
         | Is::Alias { .. }
         | Is::DifferentAliases { .. }
         | Is::LastAddress { .. } => Code::FailedPrecondition,
         Is::InvalidTarget { .. } => Code::InvalidArgument,
         Is::NeedsAdmin { .. } | Is::NeedsNode => Code::PermissionDenied,
-        Is::Outdated { .. } => Code::Aborted,
+        Is::ListExists { .. } => Code::AlreadyExists,
+        Is::Outdated { .. } | Is::ListChanged { .. } => Code::Aborted,
         Is::TooManyAddresses { .. } | Is::Limit(_) => Code::ResourceExhausted,
     }
 }
@@ -474,7 +477,7 @@ const fn login_code(rejection: &LoginRejection) -> Code {
         Is::NoAccount(_) | Is::NoToken(_) => Code::NotFound,
         Is::TooManyAccounts | Is::TooManyTokens => Code::ResourceExhausted,
         Is::NodeRole | Is::DomainNeedsEditor => Code::InvalidArgument,
-        Is::AccountChanged(_) => Code::Aborted,
+        Is::AccountChanged(_) | Is::RoleChanged(_) => Code::Aborted,
         Is::OutsideDomain { .. } | Is::OnlyNames(_) => Code::PermissionDenied,
     }
 }
@@ -525,6 +528,16 @@ pub fn write_failed(error: &WriteError) -> Status {
         WriteError::Garbled { .. } => {
             refused(Code::DeadlineExceeded, Reason::OutcomeUnknown, chain(error))
         }
+    }
+}
+
+/// Like [`write_failed`], for a change whose caller has given a revision as the version of all hosts.
+pub fn previewed_change_failed(error: &WriteError) -> Status {
+    match error {
+        WriteError::Rejected(overtaken @ Rejection::Overtaken { .. }) => {
+            refused(Code::Aborted, Reason::VersionMismatch, overtaken)
+        }
+        _ => write_failed(error),
     }
 }
 

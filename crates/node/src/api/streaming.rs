@@ -5,13 +5,14 @@
 
 use super::grpc_status;
 use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
-use hosts::{Host, Query};
+use hosts::{Host, HostId, Hostname, Projection, Query};
 use hosts_formats::Export;
 use node_config::limits;
 use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::Pin;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -43,6 +44,36 @@ pub(super) struct Selection {
     pub(super) left: usize,
     /// The last returned host.
     pub(super) after: Option<Arc<Host>>,
+    /// Present if the other hosts of each returned hostname follow the list.
+    pub(super) whole_names: Option<WholeNames>,
+}
+
+/// The hosts that complete the hostnames of a list.
+#[derive(Debug, Default)]
+pub(super) struct WholeNames {
+    /// The hostnames of the list so far.
+    seen: BTreeSet<Hostname>,
+    /// Their hosts that the list has not returned.
+    missing: BTreeMap<HostId, Arc<Host>>,
+}
+
+impl WholeNames {
+    /// Notes the hosts of `page`. After the end of the list, fills it with missing hosts.
+    fn complete(&mut self, page: &mut Vec<Arc<Host>>, hosts: &Projection) {
+        if page.is_empty() {
+            let missing = std::iter::from_fn(|| self.missing.pop_first());
+            page.extend(missing.take(limits::LIST_PAGE).map(|(_, host)| host));
+            return;
+        }
+        for host in &*page {
+            if self.seen.insert(host.hostname.clone()) {
+                let others = hosts.with_hostname(&host.hostname);
+                self.missing
+                    .extend(others.map(|other| (other.id, Arc::clone(other))));
+            }
+            self.missing.remove(&host.id);
+        }
+    }
 }
 
 impl Selection {
@@ -54,6 +85,7 @@ impl Selection {
             skip: 0,
             left: usize::MAX,
             after: None,
+            whole_names: None,
         }
     }
 
@@ -65,9 +97,12 @@ impl Selection {
             .skip(std::mem::take(&mut self.skip))
             .take(self.left.min(limits::LIST_PAGE))
             .cloned();
-        let page: Vec<_> = page.collect();
+        let mut page: Vec<_> = page.collect();
         self.left -= page.len();
         self.after = page.last().cloned().or_else(|| self.after.take());
+        if let Some(whole_names) = &mut self.whole_names {
+            whole_names.complete(&mut page, hosts);
+        }
         page
     }
 }

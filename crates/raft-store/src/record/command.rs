@@ -38,7 +38,9 @@ pub fn command_format(command: &Command) -> u32 {
         Command::FailoverWithout { waiting, .. } if !waiting.is_empty() => {
             hosts::FormatLevel::WAITING_TARGETS
         }
-        Command::FailoverWithout { .. } => hosts::FormatLevel::LASTING_STICKY_POOLS,
+        Command::FailoverWithout { .. } | Command::FailoverIf { .. } => {
+            hosts::FormatLevel::LASTING_STICKY_POOLS
+        }
         Command::Failover(FailoverCommand::Set(set)) if set.has_options() => CHECK_OPTIONS,
         Command::ImportHosts { rows, .. }
             if rows
@@ -102,7 +104,9 @@ fn has_mac(command: &Command) -> bool {
         Command::UpdateHost { patch, .. } => patch.mac.flatten().is_some(),
         Command::ImportHosts { rows, .. } => rows.iter().any(|row| row.host.mac.is_some()),
         Command::Edits(edits) => edits.iter().any(|edit| match edit {
-            HostEdit::Add(host) | HostEdit::Replace { fields: host, .. } => host.mac.is_some(),
+            HostEdit::Add(host)
+            | HostEdit::AddExpiring { host, .. }
+            | HostEdit::Replace { fields: host, .. } => host.mac.is_some(),
             HostEdit::Update { patch, .. } => patch.mac.flatten().is_some(),
             HostEdit::Delete { .. } => false,
         }),
@@ -146,7 +150,12 @@ pub fn decode_command(bytes: &Bytes) -> Result<Command, DecodeError> {
         .and_then(
             |command| match (unchanged_since.map(Revision::new), command) {
                 (None, command) => Ok(command),
-                (Some(since), import @ (Command::ImportHosts { .. } | Command::Edits(_))) => {
+                (
+                    Some(since),
+                    import @ (Command::ImportHosts { .. }
+                    | Command::Edits(_)
+                    | Command::RollBack { .. }),
+                ) => {
                     let import = Arc::new(import);
                     Ok(Command::IfUnchanged { since, import })
                 }
@@ -191,7 +200,7 @@ message! {
 oneof! {
     CommandShape {
         1 format: uint32,
-        // Makes an import or edits conditional. Versions before 0.7 reject it for edits.
+        // Makes an import, edits or a rollback conditional. Version 0.10.0 rejects it for a rollback.
         76 unchanged_since: optional uint64,
         // Versions before 0.10 ignore it, and reject the edit of a followed name. So it needs no format of its own.
         77 is_moving: bool,
@@ -221,6 +230,13 @@ oneof! {
             1 command: message(FailoverCommandShape),
             2 sites: repeated string,
             3 waiting: repeated message(TargetShape),
+        },
+        // A leader of version 0.10.0 cannot read it, and so rejects it. Its events need no new format.
+        25 FailoverIf as "failover_if": FailoverIfShape {
+            1 command: message(FailoverCommandShape),
+            2 sites: repeated string,
+            // Absent: the list must not exist.
+            3 expected: optional uint64,
         },
         60 Record(_) as "record": message(RecordCommandShape),
         70 UpdateNames(_) as "update_names": message(NameUpdateShape),
@@ -377,6 +393,8 @@ message! {
         2 id: bytes,
         3 patch: optional message(PatchShape),
         4 expected: optional uint64,
+        // Alone: an addition with a lifetime. Version 0.10.0 rejects it as a deletion without an id.
+        5 expiring: optional message(ExpiringShape),
     }
 }
 
@@ -384,6 +402,16 @@ impl Stored<EditShape> for HostEdit {
     fn store(&self) -> EditShape {
         let (id, expected, host, patch) = match self {
             Self::Add(host) => (None, None, Some(host.store()), None),
+            Self::AddExpiring { host, lifetime } => {
+                let expiring = ExpiringShape {
+                    host: Some(host.store()),
+                    lifetime: lifetime.store(),
+                };
+                return EditShape {
+                    expiring: Some(expiring),
+                    ..EditShape::default()
+                };
+            }
             Self::Replace { id, fields } => (Some(*id), None, Some(fields.store()), None),
             Self::Update {
                 id,
@@ -397,6 +425,7 @@ impl Stored<EditShape> for HostEdit {
             id: id.store(),
             patch,
             expected: expected.store(),
+            expiring: None,
         }
     }
 
@@ -406,7 +435,14 @@ impl Stored<EditShape> for HostEdit {
             id,
             patch,
             expected,
+            expiring,
         } = wire;
+        if let Some(ExpiringShape { host, lifetime }) = expiring {
+            return Ok(Self::AddExpiring {
+                host: load_required(field, "host", host)?,
+                lifetime: within(field, || load("seconds", lifetime))?,
+            });
+        }
         if let Some(host) = host {
             let fields = load(field, host)?;
             if id.is_empty() {

@@ -4,6 +4,7 @@
 
 mod clocks;
 mod commands;
+mod conditions;
 mod dns;
 mod failover;
 mod files;

@@ -153,10 +153,18 @@ impl Report for FailoverChanged {
     fn table(&self, page: Page) -> String {
         let has_names = !self.effect.names.is_empty();
         let own = match &self.command {
-            FailoverCommand::Set(_) | FailoverCommand::Return { .. } if has_names => None,
+            FailoverCommand::Set(_)
+            | FailoverCommand::Return { .. }
+            | FailoverCommand::ReturnList { .. }
+                if has_names =>
+            {
+                None
+            }
             // The node that has answered is behind.
             FailoverCommand::Set(set) => Some(format!("{} is set", set.name())),
-            FailoverCommand::Return { name } => Some(format!("{name} is returned")),
+            FailoverCommand::Return { name } | FailoverCommand::ReturnList { name, .. } => {
+                Some(format!("{name} is returned"))
+            }
             FailoverCommand::Drain { address } => Some(format!("{address} is drained")),
             FailoverCommand::Resume { address } => Some(format!("{address} is resumed")),
             FailoverCommand::DrainAll { machines } => {

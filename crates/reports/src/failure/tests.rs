@@ -29,6 +29,7 @@ fn every_reason_has_its_exit_status() {
         ("STILL_DOWN", 3),
         ("SITE_SILENT", 3),
         ("INVALID_TARGET", 2),
+        ("FAILOVER_EXISTS", 3),
         ("FAILOVER_LIMIT", 1),
         ("RECORD_NOT_FOUND", 4),
         ("DUPLICATE_RECORD", 3),

@@ -119,7 +119,10 @@ pub(crate) fn try_edits(
     owner: &Owner,
     edits: &[HostEdit],
 ) -> Result<(), Rejection> {
-    let command = Command::Edits(edits.to_vec());
+    let command = Command::IfUnchanged {
+        since: hosts.revision(),
+        import: Command::Edits(edits.to_vec()).into(),
+    };
     let stamp = Stamp {
         at: hosts.last_stamp(),
         clock: None,

@@ -25,7 +25,9 @@ impl Effect {
         let mut new_rows = Vec::new();
         for edit in edits {
             match edit {
-                HostEdit::Add(fields) => new_rows.push(fields),
+                HostEdit::Add(fields) | HostEdit::AddExpiring { host: fields, .. } => {
+                    new_rows.push(fields)
+                }
                 HostEdit::Update { .. } => return Self::Loses,
                 HostEdit::Delete { id, .. } => old_rows.extend(hosts.host(*id)),
                 HostEdit::Replace { id, fields } => {

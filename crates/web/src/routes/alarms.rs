@@ -54,6 +54,10 @@ pub(crate) async fn add_destination(
         heartbeat: new.heartbeat,
         summary: new.summary,
     };
+    // The node refuses this if the destination exists with other values.
+    call.client
+        .change_setting(Change::Find(new.clone()), &call.key)
+        .await?;
     let tested = call.client.add_destination(new, &call.key).await?;
     Ok(call.reply(&tested))
 }

@@ -1,6 +1,7 @@
 //! Many edits as one change.
 
 use super::hosts::{HostPatch, NewHost};
+use super::records::name_and_type;
 use crate::call::{Call, required};
 use crate::error::ApiError;
 use crate::extract::{Json, Query, fields};
@@ -22,13 +23,13 @@ use utoipa::{IntoParams, ToSchema};
 pub(crate) struct EditsOptions {
     /// Return the result without changing anything.
     #[serde(default)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
     /// Move the followed names that it edits to the cluster.
     #[serde(default, rename = "move")]
-    may_move: bool,
+    pub(super) may_move: bool,
     #[serde(default)]
     #[param(inline)]
-    wait: Wait,
+    pub(super) wait: Wait,
 }
 
 /// At most 1,000 edits, each about another host or record.
@@ -55,31 +56,51 @@ struct Selected {
     version: Option<String>,
 }
 
-/// `id`, optionally `version`, and the fields of `HostPatch`.
+/// `id`, optionally `version`, and the fields of `HostPatch` or `RecordPatch`.
 #[derive(Deserialize, ToSchema)]
 #[schema(value_type = Object)]
 struct Update(Map<String, Value>);
 
+/// The fields of an update that `HostPatch` lacks.
+#[derive(Deserialize)]
+struct UpdateHead {
+    id: String,
+    version: Option<String>,
+    data: Option<String>,
+}
+
 impl Update {
     /// With `flatten`, serde would not refuse unknown fields.
-    fn into_wire(self, index: usize) -> Result<v1::UpdateHostRequest, ApiError> {
-        let (all, place) = (self.0.into_iter(), format!(" in edits[{index}]"));
-        let (selected, patch) = all.partition(|(name, _)| name == "id" || name == "version");
-        let Selected { id, version } = fields(Value::Object(selected), &place)?;
+    async fn into_wire(self, index: usize, call: &mut Call) -> Result<host_edit::Edit, ApiError> {
+        let place = format!(" in edits[{index}]");
+        let is_head =
+            |(name, _): &(String, Value)| matches!(name.as_str(), "id" | "version" | "data");
+        let (head, patch) = self.0.into_iter().partition(is_head);
+        let UpdateHead { id, version, data } = fields(Value::Object(head), &place)?;
         let patch: HostPatch = fields(Value::Object(patch), &place)?;
-        Ok(v1::UpdateHostRequest {
+        let update = v1::UpdateHostRequest {
             id,
             expected_version: version,
             ..patch.into()
-        })
+        };
+        let Some(data) = data else {
+            return Ok(host_edit::Edit::Update(update));
+        };
+        let (name, kind) = name_and_type(call, &update.id).await?;
+        Ok(host_edit::Edit::UpdateRecord(v1::RecordDataUpdate {
+            update: Some(update),
+            name,
+            r#type: kind,
+            data,
+        }))
     }
 }
 
 impl Edit {
-    fn into_wire(self, index: usize) -> Result<v1::HostEdit, ApiError> {
+    async fn into_wire(self, index: usize, call: &mut Call) -> Result<v1::HostEdit, ApiError> {
         let edit = match self {
             Self::Add(host) => host_edit::Edit::Add(host.into()),
-            Self::Update(update) => host_edit::Edit::Update(update.into_wire(index)?),
+            Self::Update(update) => update.into_wire(index, call).await?,
             Self::Delete(Selected { id, version }) => {
                 host_edit::Edit::Delete(v1::DeleteHostRequest {
                     id,
@@ -114,7 +135,6 @@ struct TriedEdits {
     revision: u64,
     differences: Differences,
     /// Why the change may not be what was meant.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
 }
 
@@ -131,12 +151,18 @@ pub(crate) async fn edit(
     Json(Edits { edits }): Json<Edits>,
 ) -> Result<Reply, ApiError> {
     call.client.permit_move(may_move);
-    let edits = (0..).zip(edits).map(|(index, edit)| edit.into_wire(index));
-    let edits = edits.collect::<Result<_, _>>()?;
-    let message = v1::EditHostsRequest { edits, dry_run };
+    let mut message = v1::EditHostsRequest {
+        edits: Vec::new(),
+        dry_run,
+    };
+    for (index, edit) in edits.into_iter().enumerate() {
+        message.edits.push(edit.into_wire(index, &mut call).await?);
+    }
     let key = (!dry_run).then_some(&call.key);
     let edited = call.client.send(key, message, Hosts::edit_hosts).await?;
-    let counts = EditCounts::try_from(required(edited.result)?)?;
+    let result = required(edited.result)?;
+    let revision = result.revision;
+    let counts = EditCounts::try_from(result)?;
     let differences: Result<Vec<_>, _> = edited
         .differences
         .into_iter()
@@ -153,7 +179,7 @@ pub(crate) async fn edit(
             updated: counts.updated,
             deleted: counts.deleted,
             records: ChangedRecords::of(counts.records),
-            revision: call.revision()?,
+            revision,
             differences: Differences::of(&differences?),
             warnings: call.client.take_all_warnings(),
         }),

@@ -3,12 +3,12 @@
 use crate::call::{Call, checked};
 use crate::error::ApiError;
 use crate::extract::{
-    ChangeOptions, EditOptions, Json, NoOptions, Path, Query, ReadOptions, parsed,
+    ChangeOptions, EditOptions, Json, NoOptions, Path, Query, ReadOptions, parsed, text_of,
 };
 use crate::reply::Reply;
 use client::choices::Wait;
 use client::services::Failover;
-use hosts::failover::{FailoverCommand, HttpOptions, Machine};
+use hosts::failover::{ExpectedList, FailoverCommand, HttpOptions, Machine};
 use proto::{failover as pb, v1};
 use reports::failover::{Explanation, FailoverChanged, FailoverPreview, Names};
 use serde::Deserialize;
@@ -95,8 +95,10 @@ enum FailoverMode {
 }
 
 /// Set the addresses of a failover name
-#[utoipa::path(put, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), EditOptions),
-    request_body = FailoverSettings,
+#[utoipa::path(put, path = "/failover/{name}", tag = "failover", request_body = FailoverSettings,
+    params(("name" = String, Path), EditOptions,
+        ("If-Match" = Option<String>, Header, description = "Only if the list of this site has this version."),
+        ("If-None-Match" = Option<String>, Header, description = "`*`: only if the name has no list for this site.")),
     responses((status = 200, description = "As `failover set`.", body = FailoverChanged)))]
 pub(crate) async fn set_failover(
     mut call: Call,
@@ -105,7 +107,21 @@ pub(crate) async fn set_failover(
     Json(settings): Json<FailoverSettings>,
 ) -> Result<Reply, ApiError> {
     call.client.permit_move(may_move);
-    change(call, checked(set_request(name, settings)?)?, wait).await
+    let expected = expected_list(&call)?;
+    change(call, checked(set_request(name, settings)?)?, expected, wait).await
+}
+
+/// The condition in `If-Match` or `If-None-Match`.
+fn expected_list(call: &Call) -> Result<Option<ExpectedList>, ApiError> {
+    let version = call.if_match()?.map(ExpectedList::Version);
+    match text_of(&call.headers, "if-none-match").as_deref() {
+        None => Ok(version),
+        Some("*") if version.is_none() => Ok(Some(ExpectedList::Absent)),
+        Some(_) => Err(ApiError::invalid_field(
+            "If-None-Match",
+            "it can only be `*`, and not together with If-Match",
+        )),
+    }
 }
 
 /// Show what the lists of other sites would lose by these settings
@@ -204,7 +220,8 @@ pub(crate) struct DeleteOptions {
 }
 
 /// End the failover of a name, and keep its present answer
-#[utoipa::path(delete, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), DeleteOptions),
+#[utoipa::path(delete, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), DeleteOptions,
+        ("If-Match" = Option<String>, Header, description = "Only if the list of this site has this version.")),
     responses((status = 200, description = "As `failover delete`.", body = FailoverChanged)))]
 pub(crate) async fn delete_failover(
     call: Call,
@@ -212,18 +229,34 @@ pub(crate) async fn delete_failover(
     Query(DeleteOptions { site, wait }): Query<DeleteOptions>,
 ) -> Result<Reply, ApiError> {
     let message = pb::DeleteFailoverRequest { name, site };
-    change(call, checked(message)?, wait).await
+    let expected = call.if_match()?.map(ExpectedList::Version);
+    change(call, checked(message)?, expected, wait).await
+}
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ReturnOptions {
+    /// Only the list of this site; empty: the list without a site. Default: all lists.
+    site: Option<String>,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
 }
 
 /// Move a name back to its first healthy address
-#[utoipa::path(post, path = "/failover/{name}/return", tag = "failover", params(("name" = String, Path), ChangeOptions),
+#[utoipa::path(post, path = "/failover/{name}/return", tag = "failover", params(("name" = String, Path), ReturnOptions),
     responses((status = 200, description = "As `failover return`.", body = FailoverChanged)))]
 pub(crate) async fn return_failover(
     call: Call,
     Path(name): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(ReturnOptions { site, wait }): Query<ReturnOptions>,
 ) -> Result<Reply, ApiError> {
-    change(call, checked(pb::ReturnFailoverRequest { name })?, wait).await
+    let command = match site {
+        Some(site) => checked(pb::ReturnFailoverListRequest { name, site })?,
+        None => checked(pb::ReturnFailoverRequest { name })?,
+    };
+    change(call, command, None, wait).await
 }
 
 /// Take addresses out of all their failover names
@@ -234,7 +267,13 @@ pub(crate) async fn drain_address(
     Path(address): Path,
     Query(ChangeOptions { wait }): Query<ChangeOptions>,
 ) -> Result<Reply, ApiError> {
-    change(call, FailoverCommand::drain(machines(&address)?), wait).await
+    change(
+        call,
+        FailoverCommand::drain(machines(&address)?),
+        None,
+        wait,
+    )
+    .await
 }
 
 /// Use drained addresses again
@@ -245,7 +284,13 @@ pub(crate) async fn resume_address(
     Path(address): Path,
     Query(ChangeOptions { wait }): Query<ChangeOptions>,
 ) -> Result<Reply, ApiError> {
-    change(call, FailoverCommand::resume(machines(&address)?), wait).await
+    change(
+        call,
+        FailoverCommand::resume(machines(&address)?),
+        None,
+        wait,
+    )
+    .await
 }
 
 fn machines(list: &str) -> Result<Vec<Machine>, ApiError> {
@@ -253,8 +298,16 @@ fn machines(list: &str) -> Result<Vec<Machine>, ApiError> {
     checked(pb::MachinesRequest { machines })
 }
 
-async fn change(mut call: Call, command: FailoverCommand, wait: Wait) -> Result<Reply, ApiError> {
+async fn change(
+    mut call: Call,
+    command: FailoverCommand,
+    expected: Option<ExpectedList>,
+    wait: Wait,
+) -> Result<Reply, ApiError> {
     let request = call.request(wait);
-    let changed = call.client.change_failover(command, &request).await?;
+    let changed = call
+        .client
+        .change_failover(command, expected, &request)
+        .await?;
     Ok(call.reply(&changed.report))
 }

@@ -7,11 +7,11 @@ use crate::extract::{
 };
 use crate::reply::Reply;
 use axum::http::Uri;
-use client::ChangedHost;
 use client::choices::{Consistency, Wait};
 use client::services::Hosts;
+use client::{ChangedHost, View};
 use futures::StreamExt as _;
-use hosts::{Host, HostRef, Hostname};
+use hosts::{Host, HostRef, Hostname, Revision};
 use proto::v1;
 use reports::change::{Changed, Deleted, Outcome};
 use reports::failure::{Exit, Failure, reasons};
@@ -26,6 +26,11 @@ use utoipa::{IntoParams, ToSchema};
 pub(crate) struct ListOptions {
     /// Search terms, as for `host search`.
     query: Option<String>,
+    /// Only the hosts with this whole hostname or alias.
+    name: Option<String>,
+    /// Append the other hosts with the hostname of a returned one, also beyond `limit` and outside `query`.
+    #[serde(default)]
+    whole_names: bool,
     /// The most hosts to return. If there are more, the `Link` header has the next page.
     #[param(minimum = 1)]
     limit: Option<i32>,
@@ -49,6 +54,8 @@ pub(crate) async fn list_hosts(
 ) -> Result<Reply, ApiError> {
     let ListOptions {
         query,
+        name,
+        whole_names,
         limit,
         offset,
         at,
@@ -59,6 +66,8 @@ pub(crate) async fn list_hosts(
     }
     let message = v1::ListHostsRequest {
         filter: query,
+        name,
+        whole_names,
         limit,
         offset,
         edit_token: None,
@@ -72,6 +81,7 @@ pub(crate) async fn list_hosts(
     };
     let at = call.revision()?;
     let further = v1::ListHostsRequest {
+        whole_names: false,
         limit: Some(1),
         offset: Some(next),
         consistency: Consistency::Local.to_wire(),
@@ -146,7 +156,7 @@ pub(crate) struct NewHost {
     site: Option<String>,
     /// The TTL of its DNS answers in seconds.
     ttl: Option<u32>,
-    /// The leader deletes the host after this time. Not together with `site`, and not in `/edits`.
+    /// The leader deletes the host after this time. Not together with `site`.
     #[schema(minimum = 1)]
     expires_in_seconds: Option<u64>,
     /// DHCP servers give the address to the device with this MAC address. It needs the admin role.
@@ -203,6 +213,7 @@ pub(crate) async fn add_host(
 #[serde(deny_unknown_fields)]
 pub(crate) struct HostPatch {
     ip_address: Option<String>,
+    /// The short alias follows it, unless the request has `aliases`.
     hostname: Option<String>,
     #[serde(default, deserialize_with = "null_as_empty")]
     aliases: Option<Vec<String>>,
@@ -273,7 +284,8 @@ pub(crate) async fn update_host(
     Json(patch): Json<HostPatch>,
 ) -> Result<Reply, ApiError> {
     call.client.permit_move(may_move);
-    let (named, expected) = (host_ref(&named)?, call.if_match()?);
+    let named = host_ref(&named)?;
+    let expected = call.if_match::<Revision>()?;
     let before = match (expected, call.is_retry) {
         (None, false) => match find(&mut call, &named, GetOptions::default()).await {
             // An earlier attempt may have renamed it.
@@ -311,7 +323,9 @@ pub(crate) async fn delete_host(
 ) -> Result<Reply, ApiError> {
     call.client.permit_move(may_move);
     let message = v1::DeleteHostRequest {
-        expected_version: call.if_match()?.map(|version| version.to_string()),
+        expected_version: call
+            .if_match::<Revision>()?
+            .map(|version| version.to_string()),
         ..(&host_ref(&named)?).into()
     };
     let deleted = call.change(message, Hosts::delete_host).await?;
@@ -366,28 +380,22 @@ async fn find(
             return host(found.entry);
         }
     };
-    let message = v1::SearchHostsRequest {
-        query: format!("name:{name}"),
-        edit_token: None,
-        consistency: consistency.to_wire(),
-        at_revision: at,
+    let view = View {
+        consistency: consistency.into(),
+        at: at.map(Revision::new),
     };
-    let mut candidates = call.read(message, Hosts::search_hosts).await?;
-    let mut found: Option<Host> = None;
-    while let Some(candidate) = candidates.message().await? {
-        let candidate = host(candidate.entry)?;
-        // The search also finds parts of names.
-        if candidate.names().all(|held| held != name) {
-            continue;
-        }
-        if let Some(first) = &found {
+    let mut found = call.client.hosts_named(name, view).await?.value.into_iter();
+    match (found.next(), found.next()) {
+        (Some(host), None) => Ok(host),
+        (Some(first), Some(second)) => {
             let message = format!(
                 "several hosts are named {name}, such as {} and {}",
-                first.id, candidate.id
+                first.id, second.id
             );
-            return Err(Failure::of(reasons::AMBIGUOUS, message).into());
+            Err(Failure::of(reasons::AMBIGUOUS, message).into())
         }
-        found = Some(candidate);
+        (None, _) => {
+            Err(Failure::of(reasons::NOT_FOUND, format!("no host is named {name}")).into())
+        }
     }
-    found.ok_or_else(|| Failure::of(reasons::NOT_FOUND, format!("no host is named {name}")).into())
 }

@@ -10,7 +10,8 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use client::choices::ClientRole;
 use client::services::Logins;
-use hosts::trust::token_text;
+use hosts::Role;
+use hosts::trust::{LoginKind, token_text};
 use proto::Reason;
 use proto::access::change_login_request::Action;
 use proto::access::{self as pb, Empty, GetWebRootRequest};
@@ -68,6 +69,20 @@ async fn change(call: &mut Call, name: String, action: Action) -> Result<pb::Log
     Ok(login)
 }
 
+/// The action that sets a role. The version in `If-Match` is the old role.
+fn role_change(call: &Call, kind: LoginKind, role: ClientRole) -> Result<Action, ApiError> {
+    let new = role.text();
+    Ok(match (call.if_match::<Role>()?, kind) {
+        (None, LoginKind::Account) => Action::SetAccountRole(new),
+        (None, LoginKind::Token) => Action::SetTokenRole(new),
+        (Some(old), _) => Action::ReplaceRole(pb::RoleReplacement {
+            is_token: kind == LoginKind::Token,
+            old: old.to_string(),
+            new,
+        }),
+    })
+}
+
 async fn with_link(call: &mut Call, account: pb::Login) -> Result<Reply, ApiError> {
     let link = call.client.create_link(&account.name).await?;
     Ok(Reply::json(&PasswordLink {
@@ -99,7 +114,8 @@ pub(crate) async fn add_user(
 }
 
 /// Change the role of an account
-#[utoipa::path(patch, path = "/users/{name}", tag = "access", params(("name" = String, Path)), request_body = NewRole,
+#[utoipa::path(patch, path = "/users/{name}", tag = "access", request_body = NewRole,
+    params(("name" = String, Path), ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "As `user update`.", body = UserView)))]
 pub(crate) async fn update_user(
     mut call: Call,
@@ -107,7 +123,8 @@ pub(crate) async fn update_user(
     _: Query<NoOptions>,
     Json(NewRole { role }): Json<NewRole>,
 ) -> Result<Reply, ApiError> {
-    let updated = change(&mut call, name, Action::SetAccountRole(role.text())).await?;
+    let action = role_change(&call, LoginKind::Account, role)?;
+    let updated = change(&mut call, name, action).await?;
     Ok(Reply::json(&UserView::from(updated)))
 }
 
@@ -219,7 +236,8 @@ pub(crate) async fn create_token(
 }
 
 /// Change the role of a token
-#[utoipa::path(patch, path = "/tokens/{name}", tag = "access", params(("name" = String, Path)), request_body = NewRole,
+#[utoipa::path(patch, path = "/tokens/{name}", tag = "access", request_body = NewRole,
+    params(("name" = String, Path), ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "The token.", body = TokenView)))]
 pub(crate) async fn update_token(
     mut call: Call,
@@ -227,7 +245,8 @@ pub(crate) async fn update_token(
     _: Query<NoOptions>,
     Json(NewRole { role }): Json<NewRole>,
 ) -> Result<Reply, ApiError> {
-    let updated = change(&mut call, name, Action::SetTokenRole(role.text())).await?;
+    let action = role_change(&call, LoginKind::Token, role)?;
+    let updated = change(&mut call, name, action).await?;
     Ok(Reply::json(&TokenView::from(updated)))
 }
 

@@ -1,5 +1,6 @@
 //! DNS records that a hosts file cannot express.
 
+use super::edits::EditsOptions;
 use super::hosts::host;
 use crate::call::Call;
 use crate::error::ApiError;
@@ -7,13 +8,14 @@ use crate::extract::{EditOptions, Json, Path, Query, null_as_empty, ttl_update};
 use crate::reply::Reply;
 use client::ChangedHost;
 use client::choices::{Consistency, Wait};
-use client::services::Records;
+use client::services::{Hosts, Records};
 use futures::StreamExt as _;
+use hosts::Revision;
 use proto::{records as pb, v1};
 use reports::change::Deleted;
 use reports::failure::{Failure, reasons};
 use reports::record::{RecordAdded, RecordView};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Deserialize, IntoParams)]
@@ -70,12 +72,26 @@ pub(crate) struct NewRecord {
     comment: Option<String>,
 }
 
+/// The result of the dry run of an addition.
+#[derive(Serialize, ToSchema)]
+struct TriedRecord {
+    /// Always true.
+    dry_run: bool,
+    /// Why the change may not be what was meant.
+    warnings: Vec<String>,
+}
+
 /// Add a record
-#[utoipa::path(post, path = "/records", tag = "records", params(EditOptions), request_body = NewRecord,
-    responses((status = 201, description = "As `record add`.", body = RecordAdded)))]
+#[utoipa::path(post, path = "/records", tag = "records", params(EditsOptions), request_body = NewRecord,
+    responses((status = 201, description = "As `record add`.", body = RecordAdded),
+        (status = 200, description = "After a dry run.", body = TriedRecord)))]
 pub(crate) async fn add_record(
     mut call: Call,
-    Query(EditOptions { may_move, wait }): Query<EditOptions>,
+    Query(EditsOptions {
+        dry_run,
+        may_move,
+        wait,
+    }): Query<EditsOptions>,
     Json(NewRecord {
         name,
         kind,
@@ -95,6 +111,14 @@ pub(crate) async fn add_record(
         tags: tags.unwrap_or_default(),
         disabled: false,
     };
+    if dry_run {
+        let edit = Some(v1::host_edit::Edit::AddRecord(record));
+        let edits = vec![v1::HostEdit { edit }];
+        call.read(v1::EditHostsRequest { edits, dry_run }, Hosts::edit_hosts)
+            .await?;
+        let warnings = call.client.take_all_warnings();
+        return Ok(call.reply(&TriedRecord { dry_run, warnings }));
+    }
     let message = pb::AddRecordRequest {
         record: Some(record),
         edit_token: None,
@@ -152,7 +176,9 @@ pub(crate) async fn update_record(
         tags: tags.map(|values| v1::TagsUpdate { values }),
         comment,
         disabled,
-        expected_version: call.if_match()?.map(|version| version.to_string()),
+        expected_version: call
+            .if_match::<Revision>()?
+            .map(|version| version.to_string()),
         edit_token: None,
     };
     let updated = call.change(message, Records::update_record).await?;
@@ -167,7 +193,7 @@ async fn changed(mut call: Call, changed: ChangedHost, wait: Wait) -> Result<Rep
 }
 
 /// The name and type of a record, which new data must fit.
-async fn name_and_type(call: &mut Call, id: &str) -> Result<(String, String), ApiError> {
+pub(super) async fn name_and_type(call: &mut Call, id: &str) -> Result<(String, String), ApiError> {
     let message = pb::ListRecordsRequest {
         id: id.to_owned(),
         ..Default::default()
@@ -196,7 +222,9 @@ pub(crate) async fn delete_record(
     call.client.permit_move(may_move);
     let message = pb::DeleteRecordsRequest {
         id: id.clone(),
-        expected_version: call.if_match()?.map(|version| version.to_string()),
+        expected_version: call
+            .if_match::<Revision>()?
+            .map(|version| version.to_string()),
         ..Default::default()
     };
     call.change(message, Records::delete_records).await?;

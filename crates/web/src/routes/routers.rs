@@ -37,7 +37,7 @@ pub(crate) struct NewRouter {
 
 /// Add a router, and get its settings
 #[utoipa::path(post, path = "/routers", tag = "cluster", request_body = NewRouter,
-    responses((status = 200, description = "As `router add --no-wait`. A second call duplicates nothing.", body = RouterAdded)))]
+    responses((status = 200, description = "As `router add --no-wait`. A second call duplicates and replaces nothing.", body = RouterAdded)))]
 pub(crate) async fn add_router(
     mut call: Call,
     _: Query<NoOptions>,
@@ -68,6 +68,7 @@ pub(crate) async fn add_router(
         name: name.unwrap_or_default(),
         site,
         domains,
+        only_create: true,
         ..pb::AddRouterRequest::default()
     };
     let stored = call.client.add_router(new, &call.key).await?;

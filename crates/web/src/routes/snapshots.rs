@@ -118,7 +118,8 @@ enum Rollback {
 const DIFFERENCES_MAX: usize = 2000;
 
 /// Restore the hosts of a snapshot
-#[utoipa::path(post, path = "/snapshots/{id}/rollback", tag = "history", params(("id" = String, Path), TryOptions),
+#[utoipa::path(post, path = "/snapshots/{id}/rollback", tag = "history", params(("id" = String, Path), TryOptions,
+        ("If-Match" = Option<String>, Header, description = "The revision of a dry run: only if no host has changed since.")),
     responses((status = 200, description = "As `snapshot rollback`. A dry run lists the first 2,000 differences.", body = Rollback)))]
 pub(crate) async fn roll_back(
     mut call: Call,
@@ -130,8 +131,9 @@ pub(crate) async fn roll_back(
         dry_run: Some(dry_run),
     })?;
     let request = call.request(wait);
+    let since = call.if_match()?;
     let report = match dry_run {
-        false => Rollback::Done(call.client.roll_back(to, &request).await?.report),
+        false => Rollback::Done(call.client.roll_back(to, since, &request).await?.report),
         true => Rollback::Tried(call.client.try_roll_back(to, DIFFERENCES_MAX).await?),
     };
     Ok(call.reply(&report))

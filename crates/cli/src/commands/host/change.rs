@@ -95,7 +95,7 @@ pub(super) async fn update(
     };
     let depends_on_host = patch.edits_lists()
         || matches!(host, HostRef::At(..) | HostRef::Wildcard(..))
-        || keeps_alias_or_owner(&patch, client, &target).await?;
+        || keeps_owner(&patch, client, &target).await?;
     let (before, answer, replaced) = if depends_on_host {
         let send = async |client: &mut Client, host: &Host, version: Revision, key: &RequestKey| {
             update_row(host, &patch.for_host(host)?, version, key, client).await
@@ -153,14 +153,13 @@ async fn update_row(
     client.update_host(&id, patch, Some(version), key).await
 }
 
-/// Whether the update must carry over a short alias or an owner's tag that the host has, or had before an earlier attempt.
-async fn keeps_alias_or_owner(
+/// Whether the update must carry over an owner's tag that the host has, or had before an earlier attempt.
+async fn keeps_owner(
     patch: &Patch,
     client: &mut Client,
     target: &Target<'_>,
 ) -> Result<bool, Failure> {
-    let renames = patch.renames_to().is_some();
-    if !renames && patch.fields.tags.is_none() {
+    if patch.fields.tags.is_none() {
         return Ok(false);
     }
     let mut hosts = Vec::new();
@@ -171,8 +170,7 @@ async fn keeps_alias_or_owner(
         hosts.extend(before(client, target.named).await?.map(|read| read.value));
     }
     Ok(hosts.iter().any(|host| {
-        (renames && host.short_alias().is_some())
-            || (patch.replaces_tags() && host.applied_by().is_some())
+        (patch.replaces_tags() && host.applied_by().is_some())
             || (patch.fields.tags.is_some() && host.is_movable())
     }))
 }

@@ -54,9 +54,7 @@ async fn find(
             .list_records(Some(&name), Some(kind), View::default())
             .await?
     } else {
-        client
-            .search_hosts(&format!("name:{name}"), View::default())
-            .await?
+        client.hosts_named(&name.hostname, View::default()).await?
     };
     rows.retain(|row| row.data.kind() == kind && row.record_sets().any(|set| set.name == name));
     // The add replaces such a host.

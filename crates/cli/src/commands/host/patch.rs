@@ -75,26 +75,18 @@ impl Patch {
             .is_some_and(|tags| !tags.is_empty())
     }
 
-    /// The new hostname, unless the update also replaces all aliases.
-    pub(super) fn renames_to(&self) -> Option<&Hostname> {
-        if self.fields.aliases.is_some() {
-            return None;
-        }
-        self.fields.hostname.as_ref()
-    }
-
     /// The whole patch for this state of the host.
     pub(super) fn for_host(&self, host: &Host) -> Result<HostPatch, Failure> {
         let mut patch = self.fields.clone();
-        // A short alias that the user removes does not come back under the new name.
-        if let Some(hostname) = self.renames_to()
-            && let Some(short) = host.short_alias()
-            && !self.aliases.remove.contains(short)
-        {
-            patch.aliases = Some(host.aliases_after_rename(hostname));
-        }
         if !self.aliases.is_empty() {
-            let current = patch.aliases.as_ref().unwrap_or(&host.aliases);
+            // A short alias that the user removes does not come back under the new name.
+            let removes_short = host
+                .short_alias()
+                .is_some_and(|short| self.aliases.remove.contains(short));
+            let current = match &patch.aliases {
+                None if removes_short => host.aliases.clone(),
+                _ => patch.applied_to(host).aliases,
+            };
             patch.aliases = Some(aliases(self.aliases.applied_to(current.as_slice()))?);
         }
         if let Some(new) = &self.fields.tags {

@@ -29,8 +29,7 @@ pub(super) async fn run(
         hosts = read_first::hosts_before(client, &request.key).await?;
     }
     if hosts.is_empty() {
-        let query = format!("name:{old}");
-        let found = client.search_hosts(&query, View::default()).await?;
+        let found = client.hosts_named(&old, View::default()).await?;
         request.key = request.key.after(found.revision);
         hosts = found.value;
     }

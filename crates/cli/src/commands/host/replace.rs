@@ -134,10 +134,7 @@ async fn rivals(new: &HostFields, client: &mut Client) -> Result<Vec<Host>, Fail
     let mut rivals = if new.is_record() {
         wildcard::named(&new.name(), view, client).await?.value
     } else {
-        client
-            .search_hosts(&format!("name:{name}"), view)
-            .await?
-            .value
+        client.hosts_named(name, view).await?.value
     };
     rivals.retain(|host| {
         is_rival(host, new)

@@ -24,7 +24,7 @@ pub(in crate::commands) async fn host(
     };
     let read = async |client: &mut Client, host: &hosts::HostRef| match host {
         hosts::HostRef::Id(id) => client.host(*id, view).await,
-        hosts::HostRef::Name(name) => by_name(client, name, address, view).await,
+        hosts::HostRef::Name(name) => select(name, address, client.hosts_named(name, view).await?),
     };
     call(client, named, read).await
 }
@@ -124,21 +124,6 @@ async fn call<T>(
 
 fn by_its_name(name: &Hostname) -> hosts::HostRef {
     hosts::HostRef::Name(name.clone())
-}
-
-async fn by_name(
-    client: &mut Client,
-    name: &Hostname,
-    address: Option<Address>,
-    view: View,
-) -> Result<Answer<Host>, Failure> {
-    let query = format!("name:{name}");
-    let mut found = client.search_hosts(&query, view).await?;
-    // The search also finds parts of names.
-    found
-        .value
-        .retain(|host| host.names().any(|held| held == name));
-    select(name, address, found)
 }
 
 /// The only one of the rows of a name, or the one with `address`.

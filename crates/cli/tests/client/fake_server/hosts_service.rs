@@ -238,6 +238,13 @@ impl HostsService for Service {
         self.rollback(request).await
     }
 
+    async fn rollback_if_unchanged(
+        &self,
+        _: Request<v1::RollbackIfUnchangedRequest>,
+    ) -> Result<Response<v1::RollbackToSnapshotResponse>, Status> {
+        Err(Status::unimplemented("no command calls it"))
+    }
+
     async fn delete_snapshot(
         &self,
         request: Request<v1::DeleteSnapshotRequest>,

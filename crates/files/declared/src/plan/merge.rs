@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hosts::failover::{Failover, Mode, Policy};
 use hosts::{
-    Command, Data, Host, HostFields, HostId, Hostname, Projection, RecordSet, Rejection,
-    RestoreError, Revision, Timestamp, decide, preview, sort,
+    Data, Host, HostFields, HostId, Hostname, Projection, RecordSet, Rejection, RestoreError,
+    Revision, Timestamp, decide, preview, sort,
 };
 
 use super::{Action, Plan, ReverseNames, Step};
@@ -313,7 +313,7 @@ fn sort_out(mut open: Vec<Step>, mut hosts: Projection) -> (Vec<Step>, Vec<Merge
 }
 
 fn after_steps(hosts: &Projection, steps: &[Step]) -> Result<Projection, Rejection> {
-    let command = Command::Edits(plan_of(steps.to_vec()).edits());
+    let command = plan_of(steps.to_vec()).command(hosts.revision());
     let decision = decide(hosts, &command, stamp(hosts))?;
     Ok(preview(hosts, &decision)?.hosts)
 }

@@ -132,7 +132,9 @@ impl Cluster {
     fn merged(&self, base: &Self, saved: &Self) -> (Self, Merge) {
         let result = merge(&base.export(), &saved.export(), &self.rows()).unwrap();
         let mut cluster = self.clone();
-        cluster.run(&Command::Edits(result.plan.edits())).unwrap();
+        cluster
+            .run(&result.plan.command(self.0.revision()))
+            .unwrap();
         (cluster, result)
     }
 

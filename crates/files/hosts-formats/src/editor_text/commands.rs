@@ -110,10 +110,12 @@ pub(super) fn patch(old: &HostFields, new: &HostFields) -> HostPatch {
     fn changed<T: PartialEq + Clone>(old: &T, new: &T) -> Option<T> {
         (old != new).then(|| new.clone())
     }
+    // Without the aliases of the text, the short alias would follow the name.
+    let keeps_aliases = old.hostname != new.hostname && old.short_alias().is_some();
     HostPatch {
         address: changed(&old.data, &new.data).and_then(|data| data.address()),
         hostname: changed(&old.hostname, &new.hostname),
-        aliases: changed(&old.aliases, &new.aliases),
+        aliases: (keeps_aliases || old.aliases != new.aliases).then(|| new.aliases.clone()),
         tags: changed(&old.tags, &new.tags),
         comment: changed(&old.comment, &new.comment),
         enabled: changed(&old.enabled, &new.enabled),

@@ -27,9 +27,10 @@ impl LoginCommand {
                     encoder.bytes(&time.as_millis().to_le_bytes())
                 })
                 .option(domain.as_ref(), |encoder, name| encoder.text(name.as_str())),
-            LoginAction::SetRole(kind, role) => {
-                encoder.byte(3).byte(is_token(kind)).text(role.as_str())
-            }
+            LoginAction::SetRole(kind, role)
+            | LoginAction::ReplaceRole {
+                kind, new: role, ..
+            } => encoder.byte(3).byte(is_token(kind)).text(role.as_str()),
             LoginAction::Remove(kind) => encoder.byte(4).byte(is_token(kind)),
             LoginAction::ResetPassword => encoder.byte(5),
             LoginAction::SetPassword { hash, version } => {

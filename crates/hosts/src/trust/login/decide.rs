@@ -111,8 +111,15 @@ fn changed(
             let new = added(hosts, name, new.role, proof, stamp)?;
             (LoginVerb::Added, new)
         }
-        LoginAction::SetRole(kind, role) => {
+        LoginAction::SetRole(kind, role)
+        | LoginAction::ReplaceRole {
+            kind, new: role, ..
+        } => {
             let mut login = find(hosts, name, *kind)?;
+            if matches!(action, LoginAction::ReplaceRole { old, .. } if *old != login.identity.role)
+            {
+                return Err(LoginRejection::RoleChanged(name.clone()).into());
+            }
             login.identity.role = *role;
             (LoginVerb::Updated, login)
         }

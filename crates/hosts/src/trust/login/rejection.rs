@@ -36,6 +36,9 @@ pub enum LoginRejection {
     /// The account has another version than the one whose link or password was checked.
     #[error("the account `{0}` has changed meanwhile: sign in again, or ask for a new link")]
     AccountChanged(LoginName),
+    /// The login has another role than the caller has read.
+    #[error("the role of `{0}` has changed since it was read")]
+    RoleChanged(LoginName),
     /// A token with a domain changes another name.
     #[error("the token changes only names in {domain}, and this would change {name}")]
     OutsideDomain { domain: Hostname, name: Hostname },
@@ -54,6 +57,7 @@ impl LoginRejection {
             Self::TooManyAccounts => "TOO_MANY_ACCOUNTS",
             Self::TooManyTokens => "TOO_MANY_TOKENS",
             Self::NodeRole | Self::DomainNeedsEditor => "INVALID_ROLE",
+            Self::RoleChanged(_) => "VERSION_MISMATCH",
             Self::AccountChanged(_) => "ACCOUNT_CHANGED",
             Self::OutsideDomain { .. } | Self::OnlyNames(_) => "OUTSIDE_DOMAIN",
         }

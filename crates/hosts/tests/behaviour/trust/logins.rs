@@ -413,3 +413,19 @@ fn a_token_with_a_domain_is_an_editor_and_no_client() {
     let limited = token("bob", Some("ci.lan"));
     assert_eq!(reason(cluster.run(&limited)), "NAME_TAKEN");
 }
+
+#[test]
+fn a_role_is_replaced_only_while_it_is_the_one_that_was_read() {
+    let mut cluster = Cluster::new();
+    cluster.run(&account("bob", Role::Editor)).unwrap();
+    let replace = |new| {
+        let kind = LoginKind::Account;
+        let old = Role::Editor;
+        login("bob", LoginAction::ReplaceRole { kind, old, new })
+    };
+    cluster.run(&replace(Role::Viewer)).unwrap();
+    assert_eq!(
+        reason(cluster.run(&replace(Role::Admin))),
+        "VERSION_MISMATCH"
+    );
+}

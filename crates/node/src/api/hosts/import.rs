@@ -26,7 +26,6 @@ use hosts::{
 };
 use hosts_formats::{ConflictCode, ParseErrors, Place};
 use node_config::limits;
-use proto::Reason;
 
 use proto::convert::{Consistency, change_messages, import_line};
 use proto::v1;
@@ -390,12 +389,9 @@ impl ReceivedImport {
 
     /// Converts the error of the leader to errors in lines of the file.
     pub(super) fn refused(&self, error: &WriteError) -> ImportFailure {
-        if let WriteError::Rejected(overtaken @ Rejection::Overtaken { .. }) = error {
-            return grpc_status::refused(Code::Aborted, Reason::VersionMismatch, overtaken).into();
-        }
         let WriteError::Rejected(rejection @ Rejection::ImportConflicts { shown, total }) = error
         else {
-            return grpc_status::write_failed(error).into();
+            return grpc_status::previewed_change_failed(error).into();
         };
         let summary = match total {
             1 => "1 line conflicts; nothing was imported".to_owned(),

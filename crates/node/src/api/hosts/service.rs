@@ -7,21 +7,21 @@ use crate::api::call::{
     Call, CallResult, StreamResult, parsed, required_token, unexpected_outcome,
 };
 use crate::api::stream_limits::with_permit;
-use crate::api::streaming::{AnswerStream, Selection};
+use crate::api::streaming::{AnswerStream, Selection, WholeNames};
 use crate::api::{grpc_status, health, metadata};
-use cluster::forward::FirstAttempt;
+use cluster::forward::{FirstAttempt, WriteError};
 use cluster::leader::{Submission, WriteOperation};
 use futures::{StreamExt as _, stream};
 use hosts::{Command, Difference, HostPatch, HostRef, Outcome, Projection, Revision};
 use hosts_formats::{Export, FileFormat};
 use proto::convert::{
-    Consistency, CreateSnapshot, Get, List, ListSnapshots, RollBack, Search, edits_from_wire,
-    file_format,
+    Consistency, CreateSnapshot, Get, List, ListSnapshots, RollBack, RollBackIfUnchanged, Search,
+    edits_from_wire, file_format,
 };
 use proto::v1;
 use proto::v1::hosts_service_server::HostsService;
 use std::sync::Arc;
-use tonic::{Request, Response, Streaming};
+use tonic::{Request, Response, Status, Streaming};
 
 impl HostsService for HostsApi {
     type PreviewPlanStream = AnswerStream<v1::PreviewPlanResponse>;
@@ -174,7 +174,8 @@ impl HostsService for HostsApi {
         let list: List = parsed(message.try_into())?;
         let (permit, view) = self.stream_view(&call, list.consistency, list.at).await?;
         let selection = Selection {
-            query: list.filter.unwrap_or_default(),
+            query: list.filter.unwrap_or_default().named(list.name),
+            whole_names: list.whole_names.then(WholeNames::default),
             skip: list.offset,
             left: list.limit.unwrap_or(usize::MAX),
             ..Selection::of(&view)
@@ -385,15 +386,23 @@ impl HostsService for HostsApi {
         if dry_run {
             return self.try_rollback(&call, to).await;
         }
-        let begun = self.begin(&call).await;
-        let answer = self.write(&call, Command::RollBack { to }).await?;
-        let Outcome::RolledBack(counts) = &answer.outcome else {
-            return Err(unexpected_outcome("a rollback"));
-        };
-        let message = v1::RollbackToSnapshotResponse::of(counts, false);
-        Ok(self
-            .respond_changed(&call, begun, message, answer.revision)
-            .await)
+        self.roll_back(&call, Command::RollBack { to }, grpc_status::write_failed)
+            .await
+    }
+
+    async fn rollback_if_unchanged(
+        &self,
+        request: Request<v1::RollbackIfUnchangedRequest>,
+    ) -> CallResult<v1::RollbackToSnapshotResponse> {
+        let (call, RollBackIfUnchanged { to, since }) = Call::parse(request, Write)?;
+        let import = Arc::new(Command::RollBack { to });
+        let command = Command::IfUnchanged { since, import };
+        self.roll_back(
+            &call.for_all_hosts(),
+            command,
+            grpc_status::previewed_change_failed,
+        )
+        .await
     }
 
     async fn delete_snapshot(
@@ -423,5 +432,27 @@ impl HostsService for HostsApi {
     async fn health(&self, request: Request<v1::HealthRequest>) -> CallResult<v1::HealthResponse> {
         caller(&request, Read)?;
         Ok(Response::new(health::health(self).await))
+    }
+}
+
+impl HostsApi {
+    /// Executes a rollback. `failed` converts its error.
+    async fn roll_back(
+        &self,
+        call: &Call,
+        command: Command,
+        failed: fn(&WriteError) -> Status,
+    ) -> CallResult<v1::RollbackToSnapshotResponse> {
+        let begun = self.begin(call).await;
+        let request = self.write_request(call, Arc::new(command))?;
+        let written = self.submit(call, request, call.deadline()).await;
+        let answer = written.map_err(|error| failed(&error))?;
+        let Outcome::RolledBack(counts) = &answer.outcome else {
+            return Err(unexpected_outcome("a rollback"));
+        };
+        let message = v1::RollbackToSnapshotResponse::of(counts, false);
+        Ok(self
+            .respond_changed(call, begun, message, answer.revision)
+            .await)
     }
 }

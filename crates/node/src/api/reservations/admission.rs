@@ -64,7 +64,9 @@ impl HostsApi {
 /// The host after `edit`; `None` if the edit makes no new reservation.
 fn edited<'a>(edit: &'a HostEdit, hosts: &Projection) -> Option<Cow<'a, HostFields>> {
     match edit {
-        HostEdit::Add(fields) => Some(Cow::Borrowed(fields)),
+        HostEdit::Add(fields) | HostEdit::AddExpiring { host: fields, .. } => {
+            Some(Cow::Borrowed(fields))
+        }
         HostEdit::Update { id, patch, .. } => patched(*id, patch, hosts).map(Cow::Owned),
         HostEdit::Replace { id, fields } => {
             let is_new = fields.mac.is_some()

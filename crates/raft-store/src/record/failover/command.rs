@@ -1,7 +1,7 @@
 //! Failover commands that a follower forwards to the leader.
 
 use hosts::Absent;
-use hosts::failover::{FailoverCommand, Machine, SetFailover, Site};
+use hosts::failover::{ExpectedList, FailoverCommand, ListVersion, Machine, SetFailover, Site};
 
 use super::{CheckShape, ModeShape, valid};
 use crate::record::stored::{Stored, load, within};
@@ -25,6 +25,25 @@ oneof! {
         7 ResumeAll as "resume_all": ResumeAllShape {
             1 machines: repeated string,
         },
+        // Nor can a leader of version 0.10.0 read this one.
+        8 ReturnList as "return_list": ReturnListShape {
+            1 name: string,
+            // Empty for the list without a site.
+            2 site: string,
+        },
+    }
+}
+
+impl Stored<Option<u64>> for ExpectedList {
+    fn store(&self) -> Option<u64> {
+        match self {
+            Self::Absent => None,
+            Self::Version(ListVersion(hash)) => Some(*hash),
+        }
+    }
+
+    fn load(_: &'static str, hash: Option<u64>) -> Result<Self, FieldError> {
+        Ok(hash.map(ListVersion).map_or(Self::Absent, Self::Version))
     }
 }
 

@@ -36,12 +36,19 @@ const SEVERAL_LISTS: u32 = 16;
 const TOO_MANY_LISTS: u32 = 17;
 /// Only the answer to a command that version 0.4 does not send.
 const UNKNOWN_MACHINE: u32 = 18;
+// These three only answer commands that version 0.10.0 does not send.
+const LIST_CHANGED: u32 = 19;
+const LIST_EXISTS: u32 = 20;
+const OTHER_SITE_RETURNS: u32 = 21;
 
 impl Stored<FailoverRejectionShape> for FailoverRejection {
     fn store(&self) -> FailoverRejectionShape {
         let (kind, name, address, other_name) = match self {
             Self::UnknownName { name } => (UNKNOWN_NAME, Some(name), None, None),
             Self::UnknownMachine { name } => (UNKNOWN_MACHINE, Some(name), None, None),
+            Self::ListChanged { name } => (LIST_CHANGED, Some(name), None, None),
+            Self::ListExists { name } => (LIST_EXISTS, Some(name), None, None),
+            Self::OtherSiteReturns { name } => (OTHER_SITE_RETURNS, Some(name), None, None),
             Self::UnknownAddress { address } => (UNKNOWN_ADDRESS, None, Some(address), None),
             Self::OtherAddress { name, address } => {
                 (OTHER_ADDRESS, Some(name), Some(address), None)
@@ -88,6 +95,9 @@ impl Stored<FailoverRejectionShape> for FailoverRejection {
             Ok(match wire.kind {
                 UNKNOWN_NAME => Self::UnknownName { name: name? },
                 UNKNOWN_MACHINE => Self::UnknownMachine { name: name? },
+                LIST_CHANGED => Self::ListChanged { name: name? },
+                LIST_EXISTS => Self::ListExists { name: name? },
+                OTHER_SITE_RETURNS => Self::OtherSiteReturns { name: name? },
                 UNKNOWN_ADDRESS => Self::UnknownAddress { address: address? },
                 OTHER_ADDRESS => Self::OtherAddress {
                     name: name?,

@@ -141,18 +141,38 @@ oneof! {
         5 SetTokenRole: string,
         6 RemoveAccount: message(Nothing),
         7 RemoveToken: message(Nothing),
+        11 ReplaceRole: message(ReplaceRoleShape),
     }
     store {
         Self::SetRole(LoginKind::Account, role) => Action::SetAccountRole(role.store()),
         Self::SetRole(LoginKind::Token, role) => Action::SetTokenRole(role.store()),
+        Self::ReplaceRole { kind, old, new } => Action::ReplaceRole(ReplaceRoleShape {
+            is_token: *kind == LoginKind::Token,
+            old: old.store(),
+            new: new.store(),
+        }),
         Self::Remove(LoginKind::Account) => Action::RemoveAccount(Nothing {}),
         Self::Remove(LoginKind::Token) => Action::RemoveToken(Nothing {}),
     }
     load {
         Action::SetAccountRole(role) => Self::SetRole(LoginKind::Account, load("role", role)?),
         Action::SetTokenRole(role) => Self::SetRole(LoginKind::Token, load("role", role)?),
+        Action::ReplaceRole(ReplaceRoleShape { is_token, old, new }) => Self::ReplaceRole {
+            kind: if is_token { LoginKind::Token } else { LoginKind::Account },
+            old: load("old", old)?,
+            new: load("new", new)?,
+        },
         Action::RemoveAccount(Nothing {}) => Self::Remove(LoginKind::Account),
         Action::RemoveToken(Nothing {}) => Self::Remove(LoginKind::Token),
+    }
+}
+
+message! {
+    /// A leader of version 0.10.0 cannot read it, and so rejects it.
+    ReplaceRoleShape {
+        1 is_token: bool,
+        2 old: string,
+        3 new: string,
     }
 }
 
@@ -215,6 +235,7 @@ impl Stored<LoginRejectionShape> for LoginRejection {
                 (10, domain.store())
             }
             Self::OnlyNames(domain) => (11, domain.store()),
+            Self::RoleChanged(name) => (12, name.store()),
         };
         LoginRejectionShape {
             kind,
@@ -245,6 +266,7 @@ impl Stored<LoginRejectionShape> for LoginRejection {
                     name: load("domain", outside)?,
                 },
                 11 => Self::OnlyNames(load("domain", subject)?),
+                12 => Self::RoleChanged(load("name", subject)?),
                 other => return Err(FieldError::unknown("login.kind", other, "value")),
             })
         })

@@ -82,7 +82,8 @@ impl Subject {
 }
 
 /// Whether the decision relies on rows that do not exist, which `apply` cannot check: an exact import deletes all hosts
-/// that are not in its file, a conditional one needs all unchanged, and a dynamic update has conditions on whole names.
+/// that are not in its file, a conditional one needs all unchanged, and a dynamic update or a failover command has
+/// conditions on whole names.
 /// Edits count, too, because they lock none of their hosts, and so does a move, which takes all rows of a name.
 pub(super) fn relies_on_all_rows(order: &WriteOperation) -> bool {
     match order {
@@ -92,6 +93,7 @@ pub(super) fn relies_on_all_rows(order: &WriteOperation) -> bool {
                     **command,
                     Command::UpdateNames(_)
                         | Command::IfUnchanged { .. }
+                        | Command::FailoverIf { .. }
                         | Command::Edits(_)
                         | Command::Moving(_)
                 )
@@ -127,6 +129,7 @@ pub fn is_long(command: &Command) -> bool {
         | Command::Trust(_)
         | Command::Failover(_)
         | Command::FailoverWithout { .. }
+        | Command::FailoverIf { .. }
         | Command::Record(_)
         | Command::Rejoin(_)
         | Command::Judge(_) => false,

@@ -46,6 +46,7 @@ reasons! {
     STILL_DOWN: Conflict settled, SEE_NAMES;
     SITE_SILENT: Conflict settled, "";
     INVALID_TARGET: Usage settled, "";
+    FAILOVER_EXISTS: Conflict settled, SEE_NAMES;
     FAILOVER_LIMIT: Failed settled, SEE_NAMES;
     RECORD_NOT_FOUND: NotFound settled, SEE_RECORDS;
     DUPLICATE_RECORD: Conflict settled, SEE_RECORDS;

@@ -76,7 +76,9 @@ impl DueCheck {
 
         // The name of a static lease has an answer only during the lease.
         let written = plan.edits.iter().filter_map(|edit| match edit {
-            HostEdit::Add(fields) | HostEdit::Replace { fields, .. } => Some(fields),
+            HostEdit::Add(fields)
+            | HostEdit::AddExpiring { host: fields, .. }
+            | HostEdit::Replace { fields, .. } => Some(fields),
             HostEdit::Update { .. } | HostEdit::Delete { .. } => None,
         });
         let samples = written.filter(|row| !row.is_record() && row.mac.is_none());

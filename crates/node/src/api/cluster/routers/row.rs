@@ -34,6 +34,7 @@ pub(super) fn from_request(
         user,
         host_key,
         domains,
+        only_create,
     } = request;
     let address = checked_address(&address, &status.nodes, allowed)?;
     let kind = RouterKind::parse(&kind).ok_or_else(|| {
@@ -102,6 +103,17 @@ pub(super) fn from_request(
                 .filter(|it| is_private(it) || zones.contains(*it)),
         ),
     };
+    if only_create && old.is_some_and(|old| old.kind != kind || old.domains != router.domains) {
+        let message = format!(
+            "the router {} exists with another kind or other domains: remove it first",
+            router.name
+        );
+        return Err(grpc_status::refused(
+            Code::AlreadyExists,
+            Reason::RouterExists,
+            message,
+        ));
+    }
     if router.domains.is_empty() {
         return Err(invalid_field(
             "domains",

@@ -127,7 +127,9 @@ impl HostsApi {
                 bytes += edit.bytes();
                 // The event of a row, and its place in the decision, take as much memory as the row.
                 let left = match edit {
-                    HostEdit::Add(fields) | HostEdit::Replace { fields, .. } => room
+                    HostEdit::Add(fields)
+                    | HostEdit::AddExpiring { host: fields, .. }
+                    | HostEdit::Replace { fields, .. } => room
                         .after_row(fields)
                         .and_then(|left| left.after_row(fields)),
                     HostEdit::Update { .. } | HostEdit::Delete { .. } => room.after_rows(1),
