@@ -331,7 +331,7 @@ impl Choice {
         }
         let install = missing_package(&self.accepted);
         let mut missing = Vec::from_iter(install.iter().map(|it| format!("`{it}`")));
-        if self.has_address() {
+        if self.has_address() || self.has_backup() {
             until_settled(machine).await;
         }
         for vip in &self.accepted.addresses {
@@ -404,7 +404,7 @@ pub(super) async fn share(
     Ok(is_added)
 }
 
-/// `vip add` chooses the preferred machine by the status, which is incomplete just after a start.
+/// Just after its start, a node may not listen yet, and `vip add` would choose the preferred machine by an incomplete status.
 async fn until_settled(machine: &Machine) {
     if machine.service.is_some()
         && let Err(failure) = running::settled_status(&machine.client).await
