@@ -94,7 +94,13 @@ impl Keeper {
         let node = OwnNode::find_during_removal().ok()?;
         let place = LocalResolver::find_during_removal().ok()?;
         // dnsmasq reads /etc/hosts without a connection, too.
-        let gets_names = node.config.resolver.is_some() || place.control.resolver.is_own_dnsmasq();
+        let is_own_dnsmasq = place.control.resolver.is_own_dnsmasq();
+        // A container that the node cannot reach has no table `[resolver]`.
+        let has_container = Additions::read(&node.path)
+            .ok()?
+            .connected_container()
+            .is_some();
+        let gets_names = node.config.resolver.is_some() || is_own_dnsmasq || has_container;
         let can_restart = node.service.is_some() || place.is_contained();
         if !gets_names || !can_restart || node.config.is_witness {
             return None;
