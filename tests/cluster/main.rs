@@ -44,8 +44,6 @@ mod questions;
 mod quorum;
 mod records;
 mod reserved_hosts;
-#[cfg(feature = "web")]
-mod rest;
 mod restored_folder;
 mod session;
 mod snapshot;

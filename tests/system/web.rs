@@ -6,6 +6,7 @@ pub(crate) mod curl;
 mod edits;
 pub(crate) mod events;
 mod nginx;
+mod outcomes;
 mod routes;
 
 use crate::support::{Cluster, wait_for};

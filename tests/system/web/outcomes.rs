@@ -1,11 +1,7 @@
 //! What the web UI relies on in the REST API: the history, request ids, votes, and the end of a node.
 
-#[path = "../system/web/curl.rs"]
-#[expect(dead_code, reason = "the system tests use the rest")]
-mod curl;
-
+use super::curl::Web;
 use crate::support::{Cluster, process_of, wait_for};
-use curl::Web;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
