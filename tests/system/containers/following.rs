@@ -64,11 +64,10 @@ fn the_image_moves_the_lines_of_pi_hole_but_none_that_needs_a_new_container() {
         "{IN_IMAGE} host update home.example.org --ip 192.168.1.19 --move
         {IN_IMAGE} host update old.lan --ip 192.168.1.15 --move"
     ));
-    for name in ["home.example.org", "old.lan"] {
-        host.until(&format!(
-            "{IN_IMAGE} explain {name} -f table | grep 'disabled.*pihole.toml'"
-        ));
-    }
+    // old.lan is in the shared list, so its row changes in place.
+    host.until(&format!(
+        "{IN_IMAGE} explain home.example.org -f table | grep 'disabled.*pihole.toml'"
+    ));
     answers(&switch, &host.address, "a.home.example.org", "192.168.1.19");
     answers(&switch, &host.address, "old.lan", "192.168.1.15");
 }

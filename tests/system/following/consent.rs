@@ -102,18 +102,17 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
 }
 
 #[test]
-fn after_a_script_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_hole() {
+fn without_a_preference_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_hole() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     let b = machine(&switch, "b", 12);
     pihole::install(&b, "");
     form(&a, &[&b]);
-    let add = format!("router-hosts vip add {VIP} --no-upstream-check");
+    let add = format!("router-hosts vip add {VIP} --no-upstream-check --no-prefer");
     a.run(&add);
     until_holder(&a);
     b.run(&add);
 
-    // In a pair, the command always ends with 1.
     let advice = || {
         let report = a.json("router-hosts doctor -f json || [ $? = 1 ]");
         let mut todo = report["todo"].as_array().unwrap().iter();

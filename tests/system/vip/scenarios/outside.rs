@@ -82,7 +82,7 @@ fn a_firewall_for_tcp_is_reported() {
 
 fn a_name_that_is_not_localised_is_reported() {
     let lan = Lan::with_nodes(1);
-    lan.run(A, "router-hosts host add nas.lan 192.168.1.20");
+    lan.run(A, "router-hosts host add nas.lan 192.168.1.20 --additional");
     lan.run(
         A,
         &format!("echo localise-queries >>/etc/dnsmasq.conf; {RESTART_RESOLVER}"),

@@ -108,7 +108,7 @@ fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
     for place in [B, A] {
         lan.run(place, "systemctl stop router-hosts");
     }
-    let connect = "router-hosts dns connect --apply -f table";
+    let connect = "router-hosts dns connect --apply --entries leave -f table";
     let printed = lan.run(B, connect);
     assert!(printed.contains("resolvers are unknown"), "{printed}");
     // A server that the user names meanwhile stays.
