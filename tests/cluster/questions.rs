@@ -8,7 +8,9 @@ use serde_json::{Value, json};
 use test_support::on_terminal;
 
 use crate::support::installed::{Machine, directory, first_node};
-use crate::support::{Cli, Cluster, ClusterPermit, CommandOutput, LIMIT, output_within};
+use crate::support::{
+    Cli, Cluster, ClusterPermit, CommandOutput, LIMIT, output_within, process_of, wait_for,
+};
 
 #[test]
 fn a_script_gets_the_state_that_a_terminal_gets() {
@@ -238,7 +240,19 @@ fn with_an_autonomous_site() -> Home {
 fn three_nodes() -> Home {
     let cluster = Cluster::of(3);
     cluster.until_healthy();
-    Home::of(cluster, "n1")
+    let removed = cluster.node_dir("n3");
+    let mut home = Home::of(cluster, "n1");
+    let read = home.state;
+    home.state = Box::new(move || {
+        let state = read();
+        // A removed node ends with an error, which `dev` would report if it stopped at that moment.
+        wait_for("a removed node has ended", || {
+            let is_settled = state["nodes"] == 3 || process_of(&removed).is_none();
+            is_settled.then_some(()).ok_or("it runs".to_owned())
+        });
+        state
+    });
+    home
 }
 
 fn half_a_pair() -> Home {
