@@ -1,7 +1,8 @@
 //! Reservations at real dnsmasq servers, on nodes and on a small router, for a device with `udhcpc`.
 
+use std::process::Command;
 use std::time::Instant;
-use test_support::script;
+use test_support::{needs, script};
 
 use serde_json::{Value, json};
 
@@ -13,6 +14,25 @@ const DIRECTORY: &str = "/etc/router-hosts-reservations";
 const ON_ROUTER: &str = "/etc/router-hosts-copy/reservations";
 const ADD_ROUTER: &str =
     "router-hosts router add 192.168.1.2 --kind openwrt --name hall --entries leave";
+
+#[test]
+fn the_web_ui_reserves_undoes_and_rolls_back_at_a_connected_dnsmasq() {
+    needs::programs(&["chromium", "node"]);
+    let lan = Lan::boot();
+    let attic = lan.server(11, "");
+    init(&attic);
+    let link = attic.json("router-hosts web -f json");
+
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/web/connected.js");
+    let browser = Command::new("nsenter")
+        .arg(format!("--net=/proc/{}/ns/net", attic.process()))
+        .args(["node", script, link["url"].as_str().unwrap(), &mac(1)])
+        .output()
+        .unwrap();
+    let errors = String::from_utf8_lossy(&browser.stderr);
+    assert!(browser.status.success(), "{errors}");
+    lan.until_gets(&["attic"], 1, Some(20));
+}
 
 #[test]
 fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {

@@ -5,7 +5,7 @@ import { button, field, link, open, prepareMocks, row, scenario, sees, signIn, s
 import { addHost, api, cli, fetchText, healing, hostsNamed, members, until } from './cluster.js';
 
 const NO_ANSWER = /net::ERR_|status of 50[34]/;
-const isSave = (request) => request.method() === 'POST' && request.url().endsWith('/hosts');
+const isSave = (request) => request.method() === 'POST' && request.url().endsWith('/edits');
 
 /** Records the headers of each attempt to add a host. */
 function attempts(page) {
@@ -22,8 +22,8 @@ scenario('a save whose leader is killed is applied once, with one request id', a
   allow(NO_ANSWER);
   await healing(async () => {
     // The leader applies the change, and dies before the page has the answer.
-    await page.route('**/api/v1/hosts', async (route) => {
-      assert.equal((await route.fetch()).status(), 201);
+    await page.route('**/api/v1/edits', async (route) => {
+      assert.equal((await route.fetch()).status(), 200);
       await cli('chaos', 'kill', leader.name);
       await route.abort();
     }, { times: 1 });
@@ -47,10 +47,10 @@ scenario('a save that a reload interrupts is completed, once', async ({ page, al
   await signIn(page);
   const sent = attempts(page);
   allow(NO_ANSWER);
-  const applied = new Promise((resolve) => page.route('**/api/v1/hosts', (route) => route.fetch().then(resolve), { times: 1 }));
+  const applied = new Promise((resolve) => page.route('**/api/v1/edits', (route) => route.fetch().then(resolve), { times: 1 }));
   await typeNewName(page, 'reload.fault.lan', '10.6.0.2');
   await button(page, 'Save').click();
-  assert.equal((await applied).status(), 201);
+  assert.equal((await applied).status(), 200);
   await sees(page, 'Waiting for the cluster');
   await page.reload();
   await sees(page, 'reload.fault.lan saved');
@@ -58,34 +58,32 @@ scenario('a save that a reload interrupts is completed, once', async ({ page, al
   assert.equal((await hostsNamed('reload.fault.lan')).length, 1);
 });
 
-scenario('an abandoned save keeps its request id for ten minutes, and no longer', async ({ page, allow }) => {
+scenario('a save that is repeated before its outcome is known keeps its request id', async ({ page, allow }) => {
   await prepareMocks(page);
   await signIn(page);
   const sent = attempts(page);
   allow(NO_ANSWER);
   let now = Date.now();
-  const pass = (seconds) => page.clock.setFixedTime((now += seconds * 1000));
-  await page.route('**/api/v1/hosts', (route) => pass(31).then(() => route.abort()));
+  await page.route('**/api/v1/changes?request=*', (route) => route.abort());
+  await page.route('**/api/v1/edits', (route) => page.clock.setFixedTime((now += 31_000)).then(() => route.abort()));
   await typeNewName(page, 'late.fault.lan', '10.6.0.9');
-  for (const seconds of [0, 540, 660]) {
-    await pass(seconds);
-    // A second click at once would be dropped.
-    await page.mouse.move(0, 0);
-    await Promise.all([page.waitForRequest(isSave), button(page, 'Save').click()]);
-    await page.waitForFunction(() => sessionStorage.getItem('router-hosts-pending').includes('abandonedAt'));
-    await sees(page, /not known whether this was saved/);
-  }
-  assert.deepEqual(sent.map((headers) => headers['idempotency-key'] === sent[0]['idempotency-key']), [true, true, true, true, false, false]);
-  assert.equal(sent[4]['router-hosts-request-since'], undefined);
+  await button(page, 'Save').click();
+  await sees(page, /not known whether this was saved/);
+  await page.unroute('**/api/v1/edits');
+  // A second click at once would be dropped.
+  await page.mouse.move(0, 0);
+  await button(page, 'Save').click();
+  await sees(page, 'late.fault.lan saved');
+  assert.deepEqual(sent.map((headers) => headers['idempotency-key']), Array(3).fill(sent[0]['idempotency-key']));
 });
 
 scenario('a waiting save closes only its own field, reports its failure, and ends with Cancel', async ({ page, allow }) => {
   for (const last of [1, 2]) await addHost(`n${last}.wait.lan`, `10.6.1.${last}`);
   await prepareMocks(page);
   await signIn(page, 'names/wait.lan');
-  allow(NO_ANSWER, /status of 400/);
+  allow(NO_ANSWER, /status of 409/);
   const held = [];
-  await page.route('**/api/v1/hosts/*', (route) => held.push(route));
+  await page.route('**/api/v1/edits', (route) => held.push(route));
   /** Saves an address, and returns its request, which waits. */
   async function save(from, to) {
     await button(page, from).click();
@@ -101,21 +99,21 @@ scenario('a waiting save closes only its own field, reports its failure, and end
   assert.equal(await field(page, 'Address').inputValue(), 'typed');
   await page.keyboard.press('Escape');
 
-  request = await save('10.6.1.3', '');
+  request = await save('10.6.1.3', '10.6.1.6');
   await open(page, 'history');
   await page.getByRole('heading', { name: 'History' }).waitFor();
-  await request.continue();
-  await sees(page.locator('.toast'), /Saving n2\.wait\.lan: .*enter an address/);
+  await request.fulfill({ status: 409, json: { error: { message: 'not now' } } });
+  await sees(page.locator('.toast'), 'Saving n2.wait.lan: not now');
 
   await open(page, 'names');
   request = await save('10.6.1.3', '10.6.1.4');
   await button(page, 'Cancel').click();
-  assert.match(await page.evaluate(() => sessionStorage.getItem('router-hosts-pending')), /abandonedAt/);
+  assert.match(await page.evaluate(() => sessionStorage.getItem('router-hosts-pending')), /isUnknown/);
   await request.abort();
   await sees(page.locator('.toast'), 'Saving n2.wait.lan: it is not known whether this was saved');
+  await sees(page.locator('.toast'), 'This did not happen: n2.wait.lan saved');
   assert.equal(held.length, 0);
 
-  await page.route('**/api/v1/hosts', (route) => held.push(route));
   await typeNewName(page, 'n3.wait.lan', '10.6.1.5');
   await button(page, 'Save').click();
   request = await until('the save is sent', () => held.pop());
@@ -143,8 +141,11 @@ scenario('without quorum the page reads and says why it cannot save; without its
     await sees(page.getByRole('alert'), /This data is old/);
     await sees(row(page, 'kept.fault.lan'), '10.6.0.3');
     assert((await link(page, `Open ${other.name}`).getAttribute('href')).startsWith(other.web_url));
+    await link(page, 'History').click();
+    await sees(page, 'Cannot load this view');
   });
-  await page.getByRole('alert').waitFor({ state: 'detached' });
+  await page.getByRole('heading', { name: 'History' }).waitFor();
+  await link(page, 'Names').click();
   await typeNewName(page, 'again.fault.lan', '10.6.0.4');
   await button(page, 'Save').click();
   await row(page, 'again.fault.lan').waitFor();

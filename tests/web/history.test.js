@@ -1,7 +1,7 @@
 // History: undo with its preview, snapshots and edit sessions.
 
 import assert from 'node:assert/strict';
-import { button, field, link, scenario, sees, signIn } from './browser.js';
+import { button, field, link, open, scenario, screenshot, sees, signIn } from './browser.js';
 import { addHost, api, cli, hostsNamed } from './cluster.js';
 
 scenario('an undo shows what it would do, and leaves later changes alone', async ({ page }) => {
@@ -66,4 +66,25 @@ scenario('the history hides the entries of the cluster until they are asked for'
   await entries.nth(2).waitFor({ state: 'detached' });
   await field(page, 'Search the history').fill('attic');
   await sees(entries, 'Saved the settings of attic');
+});
+
+scenario('the history opens on the newest change, finds a former name, and swaps no snapshot', async ({ page, allow }) => {
+  allow(/status of 404.*diff/);
+  await addHost('cam.former.lan', '10.4.2.1');
+  await signIn(page, 'history');
+  await sees(field(page, 'The change'), 'Added cam.former.lan');
+  await link(page, 'Names').click();
+  await api('PATCH', '/hosts/cam.former.lan', { hostname: 'door.former.lan' });
+  const { snapshot_id } = await api('POST', '/snapshots', { name: 'short-lived' });
+  await link(page, 'History').click();
+  await sees(field(page, 'The change'), /Created .*short-lived/);
+  await field(page, 'Search the history').fill('cam.former');
+  await sees(field(page, 'The change'), 'Changed door.former.lan');
+
+  await field(page, 'Search the history').fill('');
+  await open(page, `snapshots/${snapshot_id}`);
+  await sees(page, 'No difference.');
+  await api('DELETE', `/snapshots/${snapshot_id}`);
+  await sees(page, 'This snapshot no longer exists');
+  await screenshot(page, 'deleted snapshot');
 });

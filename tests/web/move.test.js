@@ -54,7 +54,6 @@ scenario('a followed name moves after one question, and one that cannot says whe
   await link(page, 'nas.moved.lan').click();
   await field(page, 'Tags').fill('media');
   await field(page, 'Name').fill('files.moved.lan');
-  await sees(page, 'Also rename');
   await screenshot(page, 'a movable name');
   await button(page, 'Save').click();
   await button(question, 'Move').click();

@@ -16,7 +16,7 @@ scenario('a name is added by keyboard, arrives on every node, and is undone', as
   assert.equal(await page.getByRole('dialog').getByRole('banner').count(), 0);
   await page.keyboard.press('Tab');
   await page.keyboard.type('10.2.0.300');
-  allow(/status of 400.*hosts/);
+  allow(/status of 400.*edits/);
   await page.keyboard.press('Enter');
   assert.match(await errorAt(page, 'Address'), /not an IP address/);
   assert.equal(await field(page, 'Name').inputValue(), 'printer.add.lan');
@@ -57,7 +57,7 @@ scenario('the place, the words and the link of an error follow from its data, wh
     await sees(page.getByRole('dialog').getByRole('alert'), text);
   }
   await refuse({ reason: 'DUPLICATE_RECORD', message: 'other words', name: 'c.lan' }, /^c\.lan already has this record\.\s*Show c\.lan$/);
-  // A node before 0.6 gives no name.
+  // Not every error has a name.
   await refuse({ reason: 'CNAME_CONFLICT', message: 'd.lan is in use at revision 7' }, /^d\.lan is in use at revision 7\.$/);
 });
 
@@ -65,7 +65,7 @@ scenario('a MAC address is entered, rejected at its field, and removed', async (
   await addHost('first.nic.lan', '10.2.7.1', { mac: '00:00:5e:00:53:71', tags: ['office'], comment: 'Second floor' });
   await signIn(page);
   await typeNewName(page, 'second.nic.lan', '10.2.7.2');
-  allow(/status of 40[09].*hosts/);
+  allow(/status of 40[09].*edits/);
   for (const [mac, error] of [['00:00', /not a MAC address/], ['00005e005371', /conflicts with host first\.nic\.lan/]]) {
     await field(page, 'MAC address').fill(mac);
     await button(page, 'Save').click();
@@ -74,6 +74,8 @@ scenario('a MAC address is entered, rejected at its field, and removed', async (
   await screenshot(page, 'mac rejected');
   await field(page, 'MAC address').fill('00-00-5E-00-53-72');
   await button(page, 'Save').click();
+  await sees(page.getByRole('dialog'), 'No DHCP server gets the reservation');
+  await button(page, 'Change all the same').click();
   await sees(row(page, 'second.nic.lan'), '00:00:5e:00:53:72');
   await screenshot(page, 'mac added');
   await link(page, 'second.nic.lan').click();
@@ -87,14 +89,20 @@ scenario('a MAC address is entered, rejected at its field, and removed', async (
 });
 
 scenario('a second address is pointed out while typing, and can replace the first', async ({ page }) => {
-  await addHost('twice.lan', '10.2.1.1');
+  await addHost('twice.lan', '10.2.1.1', { aliases: ['scan.twice.lan'], tags: ['office'] });
   await signIn(page);
   await typeNewName(page, 'Twice.lan', '10.2.1.2');
   await sees(page, /already has 10\.2\.1\.1/);
+  await field(page, 'Tags').fill('new');
+  await button(page, 'Save').click();
+  const question = page.getByRole('dialog', { name: 'Make this change?' });
+  await sees(question, /10\.2\.1\.1/);
+  await screenshot(page, 'warning before a save');
+  await question.press('Escape');
   await button(page, 'Replace it').click();
   await button(page, 'Save').click();
   await sees(row(page, 'twice.lan'), '10.2.1.2');
-  assert.equal((await hostsNamed('twice.lan')).length, 1);
+  assert.deepEqual((await hostsNamed('twice.lan')).map(({ aliases, tags }) => [aliases, tags]), [[['scan.twice.lan'], ['new', 'office']]]);
 });
 
 scenario('the second of two editors sees both versions, and keeps what was typed', async ({ page, allow }) => {
@@ -154,6 +162,8 @@ scenario('an address is edited in place, and a selection is changed as one', asy
   await page.mouse.move(0, 0);
   await button(page, 'Undo').click();
   await row(page, 'pc10.bulk.lan').waitFor();
+  // The ticks have ended with their rows.
+  assert.equal(await selection.count(), 0);
 });
 
 scenario('a field keeps its place, text and focus when names arrive above it, and when its host is deleted', async ({ page }) => {
@@ -225,12 +235,25 @@ scenario('records are added, edited and deleted', async ({ page, allow }) => {
   await link(page, '_smb._tcp.records.lan').click();
   await field(page, 'Comment').fill('file server');
   await field(page, 'Data').fill('nas.lan');
-  allow(/status of 400.*records/);
+  allow(/status of 400.*edits/);
   await button(page, 'Save').click();
   assert.match(await errorAt(page, 'Data'), /PRIORITY WEIGHT PORT NAME/);
   await field(page, 'Data').fill('0 0 139 nas.lan');
   await button(page, 'Save').click();
   await sees(page, '0 0 445 other.lan. → 0 0 139 nas.lan.; Comment: none → file server');
+});
+
+scenario('a wildcard with the address of its host is in that row, and changes with it', async ({ page }) => {
+  await addHost('nas.twin.lan', '10.2.13.1');
+  await api('POST', '/records', { name: '*.nas.twin.lan', type: 'A', data: '10.2.13.1' });
+  await signIn(page, 'names/twin.lan');
+  await sees(row(page, 'nas.twin.lan'), '+wildcard');
+  await link(page, 'nas.twin.lan').click();
+  await sees(page, '*.nas.twin.lan changes and ends with this name');
+  await field(page, 'Address').fill('10.2.13.2');
+  await button(page, 'Save').click();
+  await sees(page, 'nas.twin.lan saved');
+  assert.deepEqual((await api('GET', '/records?name=nas.twin.lan')).map((record) => record.data), ['10.2.13.2']);
 });
 
 scenario('the form has every type of record that the node has', async ({ page }) => {
@@ -262,6 +285,9 @@ scenario('the end of a host is changed and removed', async ({ page }) => {
   const { id } = await addHost('guest.end.lan', '10.2.6.1', { expires_in_seconds: 7200 });
   await signIn(page, `host/${id}`);
   assert.equal(await field(page, 'Delete after').inputValue(), '2 h');
+  await field(page, 'Delete after').fill('7');
+  await button(page, 'Save').click();
+  assert.match(await errorAt(page, 'Delete after'), /add a unit/i);
   await field(page, 'Delete after').fill('1 week');
   await button(page, 'Save').click();
   await sees(page, 'guest.end.lan saved');
@@ -356,6 +382,11 @@ slowScenario('with more than 2,000 hosts, few rows are rendered and the node sea
   await until('rows in the middle are shown', async () => (await shownNames(page)).includes('h990.many.lan'));
   await search(page, 'h2099.many');
   await row(page, 'h2099.many.lan').waitFor();
+  await search(page, '');
+  await addHost('a.many.lan', '10.0.0.250');
+  await addHost('a.many.lan', 'fd00:200::1');
+  await page.mouse.wheel(0, -50 * 1000);
+  await sees(row(page, 'a.many.lan'), 'fd00:200::1');
   await api('POST', `/changes/${revision}/undo`);
 });
 
@@ -390,7 +421,8 @@ scenario('a save that changes nothing offers no undo of the newest change', asyn
   await sees(page, 'Change undone');
 });
 
-scenario('the IPv4 and IPv6 address of a device have one row, in which each is edited', async ({ page }) => {
+scenario('the IPv4 and IPv6 address of a device have one row and one form', async ({ page, allow }) => {
+  allow(/status of 404/);
   await addHost('tv.pair.lan', 'fd00:9::1', { comment: 'By cable', tags: ['six'] });
   await addHost('tv.pair.lan', '10.9.0.1', { comment: 'Living room' });
   for (const last of [2, 3]) await addHost('two.pair.lan', `10.9.0.${last}`);
@@ -405,20 +437,38 @@ scenario('the IPv4 and IPv6 address of a device have one row, in which each is e
   await button(tv, 'fd00:9::2').waitFor();
   const addresses = async () => (await hostsNamed('tv.pair.lan')).map((host) => host.ip_address).sort();
   assert.deepEqual(await addresses(), ['10.9.0.1', 'fd00:9::2']);
-  await button(page, 'Actions for tv.pair.lan').click();
-  await link(page, 'Edit IPv6').click();
+
+  // The form has both addresses, and each field is for both.
+  await link(page, 'tv.pair.lan').click();
   await page.getByRole('heading', { name: 'tv.pair.lan' }).waitFor();
-  assert.equal(await field(page, 'Address').inputValue(), 'fd00:9::2');
+  assert.equal(await field(page, 'Address').inputValue(), '10.9.0.1, fd00:9::2');
+  await screenshot(page, 'two addresses');
+  for (const typed of ['fd00:9::2', '10.9.0.1 fd00:9::2']) {
+    await field(page, 'Address').fill(typed);
+    await button(page, 'Save').click();
+    await button(page, 'Discard').waitFor({ state: 'detached' });
+    assert.deepEqual(await addresses(), typed.split(' '));
+  }
+  assert.deepEqual((await hostsNamed('tv.pair.lan')).map((host) => host.tags), [['six'], ['six']]);
   await link(page, 'All names').click();
 
   await act(page, 'tv.pair.lan', 'Disable');
   await sees(page, 'tv.pair.lan disabled');
   await sees(tv, 'Disabled');
   assert((await hostsNamed('tv.pair.lan')).every((host) => host.disabled));
-  // A change leaves a host alone that the search has not found.
-  await search(page, 'pair.lan tag:six');
-  await button(tv, '10.9.0.1').waitFor({ state: 'detached' });
+  // A search that finds one address shows the whole name.
+  await search(page, 'pair.lan fd00:9::/32');
+  await row(page, 'two.pair.lan').first().waitFor({ state: 'detached' });
+  await button(tv, '10.9.0.1').waitFor();
   await act(page, 'tv.pair.lan', 'Delete');
   await sees(page, 'tv.pair.lan deleted');
-  assert.deepEqual(await addresses(), ['10.9.0.1']);
+  assert.deepEqual(await addresses(), []);
+
+  await typeNewName(page, 'tv.pair.lan', '10.9.0.1, fd00:9::3');
+  await button(page, 'Save').click();
+  await sees(tv, 'fd00:9::3');
+  await link(page, 'tv.pair.lan').click();
+  await button(page, 'Delete').click();
+  await sees(page, 'tv.pair.lan deleted');
+  assert.deepEqual(await addresses(), []);
 });

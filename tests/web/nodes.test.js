@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { domainToASCII } from 'node:url';
-import { act, button, editStatus, errorAt, field, link, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
+import { act, button, editStatus, errorAt, field, link, open, prepareMocks, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
 async function failOver(page, name, first) {
@@ -37,6 +37,8 @@ scenario('a failover appears with the observation of each node, and in the timel
   await sees(row(page, 'db.move.lan'), /On the standby since/);
   await link(page, 'db.move.lan').click();
   await act(page, 'db.move.lan', 'End the failover, and keep the answer');
+  await sees(page.getByRole('dialog'), 'This deletes the host at 127.0.0.21');
+  await button(page, 'End the failover').click();
   await sees(page, 'db.move.lan is an ordinary name now');
 });
 
@@ -62,7 +64,11 @@ scenario('the name with a problem opens first, with the answer of each site, and
   await sees(row(page, first), 'Primary, in use');
   await open(page, 'history');
   for (const verb of ['Drained', 'Resumed']) await sees(page, `${verb} ${first}`);
-  for (const name of ['a', 'z']) await api('DELETE', `/failover/${name}.drain.lan`);
+  await open(page, 'failover/z.drain.lan');
+  await button(page, `Drain ${first}`).waitFor();
+  await api('DELETE', '/failover/z.drain.lan');
+  await sees(page, 'z.drain.lan has no failover');
+  await api('DELETE', '/failover/a.drain.lan');
 });
 
 slowScenario('a name that stays is returned to its recovered primary', async ({ page }) => {
@@ -70,6 +76,8 @@ slowScenario('a name that stays is returned to its recovered primary', async ({ 
   recover();
   await button(page, 'Return to primary').click({ timeout: 90_000 });
   await sees(page, 'Returned to the primary');
+  await page.getByTitle('n1 has written it').waitFor();
+  assert.equal(await button(page, 'Undo').count(), 0);
   await api('DELETE', '/failover/mail.move.lan');
 });
 
@@ -83,7 +91,7 @@ scenario('leadership is transferred, and the removal of the last spare voter war
   assert.equal((await cli('cluster', 'status')).nodes.find((node) => node.role === 'leader').name, next.name);
 
   await act(page, 'n3', 'Remove');
-  await sees(page, 'Without n3, another failure stops all changes');
+  await sees(page, 'Without n3, another failure pauses changes until an admin confirms');
   await button(page.getByRole('dialog'), 'Remove').click();
   await sees(page, /Nothing was removed/);
   // The other tests need the node.
@@ -91,6 +99,14 @@ scenario('leadership is transferred, and the removal of the last spare voter war
   await page.getByRole('checkbox', { name: 'Remove it all the same' }).check();
   await button(page.getByRole('dialog'), 'Remove').click();
   await sees(page, 'n3 removed');
+
+  await page.route('**/cluster/nodes/n1?without_spare=true', (route) => route.fulfill({ json: {} }));
+  await act(page, 'n1', 'Remove');
+  await page.getByRole('checkbox', { name: 'Remove it all the same' }).check();
+  await button(page.getByRole('dialog'), 'Remove').click();
+  await sees(page.getByRole('alert'), 'n1 has left the cluster');
+  await link(page, 'Open n2').waitFor();
+  await screenshot(page, 'node has left');
 });
 
 scenario('each problem has one line, the worst first, with links instead of commands', async (test) => {
@@ -150,6 +166,7 @@ scenario('names have their letters also where the API has only punycode', async 
   await api('PUT', '/failover/k%C3%BCche.move.lan', { addresses: [['127.0.0.35'], ['127.0.0.36']] });
   await signIn(page, 'failover/küche.move.lan');
   await act(page, 'küche.move.lan', 'End the failover, and keep the answer');
+  await button(page, 'End the failover').click();
   await sees(page, 'küche.move.lan is an ordinary name now');
   await api('POST', '/records', { name: 'cook.move.lan', type: 'CNAME', data: 'küche.move.lan' });
   await open(page, 'history');
@@ -178,10 +195,9 @@ scenario('a failover name warns before it enables an address, and before it ends
   await sees(page, 'sites.move.lan is an ordinary name now');
 });
 
-scenario('a failover name asks before it weakens the list of another site', async ({ page, allow }) => {
+scenario('a failover name asks before it weakens the list of another site', async ({ page }) => {
   const list = { addresses: [['192.0.2.41']], check: 'tcp:443' };
   await api('PUT', '/failover/weak.move.lan', { ...list, mode: 'autonomous' });
-  await prepareMocks(page);
   await signIn(page, 'failover/weak.move.lan');
   await button(page, 'New failover name').click();
   await field(page, 'Name').fill('weak.move.lan');
@@ -189,35 +205,28 @@ scenario('a failover name asks before it weakens the list of another site', asyn
   await page.getByText('Times and site').click();
   await field(page, 'Site').fill('cabin');
   await button(page, 'Save').click();
-  await sees(page.getByRole('dialog'), /weak\.move\.lan loses a check and its autonomy, because it shares 192\.0\.2\.41 and its settings with another list\./);
+  const question = page.getByRole('dialog', { name: 'Make this change?' });
+  await sees(question, /weak\.move\.lan loses a check and its autonomy, because it shares 192\.0\.2\.41 and its settings with another list\./);
   await screenshot(page, 'weaker list asks');
-  async function isInWindow(part) {
-    const { y, height } = await part.boundingBox();
-    assert(y >= 0 && y + height <= page.viewportSize().height + 1, `${part} is outside the window`);
-  }
-  await isInWindow(button(page, 'Save all the same'));
   assert.equal((await api('GET', '/failover/weak.move.lan')).names[0].autonomous, true);
-  // An error appears below the question.
-  await refuseNextChange({ page, allow }, '/failover/weak.move.lan', { message: 'the test refuses this' });
-  await page.getByText('This weakens the list of another site').click();
-  await button(page, 'Save all the same').click();
-  await sees(page, 'The test refuses this');
-  await isInWindow(button(page, 'Save all the same'));
+  await question.press('Escape');
   // The question is for these values only.
   await field(page, 'Primary').fill('192.0.2.42');
   await button(page, 'Save').click();
-  await sees(page, 'weak.move.lan saved');
+  await page.getByRole('heading', { name: /weak\.move\.lan .* in cabin/ }).waitFor();
+
   await api('PUT', '/failover/weak.move.lan', { ...list, addresses: [['192.0.2.42']], site: 'cabin' });
   const cabin = async () => JSON.stringify((await api('GET', '/failover/weak.move.lan')).names.find((it) => it.site === 'cabin'));
   assert.match(await cabin(), /tcp:443/);
-  await button(page, 'New failover name').click();
-  await field(page, 'Name').fill('weak.move.lan');
+  await page.getByRole('link', { name: /^Elsewhere/ }).click();
+  await sees(page, 'In cabin');
+  await button(page, 'Edit').click();
   await field(page, 'Primary').fill('192.0.2.42');
+  await field(page, 'Check').fill('');
+  await field(page, 'When the primary recovers').selectOption('failback');
   await button(page, 'Save').click();
-  // Without a click elsewhere, the page would take the next one for a double click.
-  await page.getByText('This weakens the list of another site').click();
-  await button(page, 'Save all the same').click();
-  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  await button(question, 'Change all the same').click();
+  await page.getByRole('dialog', { name: 'Edit weak.move.lan' }).waitFor({ state: 'detached' });
   assert.doesNotMatch(await cabin(), /tcp:443/);
   await api('DELETE', '/failover/weak.move.lan');
 });

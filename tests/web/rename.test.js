@@ -5,13 +5,15 @@ import { button, field, prepareMocks, row, scenario, screenshot, sees, signIn, t
 import { addHost, api, hostsNamed } from './cluster.js';
 import { inspect } from './inspect.js';
 
-scenario('a rename takes the short alias and the other address along', async ({ page, allow }) => {
+scenario('a rename takes the short alias and a further host along', async ({ page, allow }) => {
   // The view may ask for the old name once more.
   allow(/status of 404.*explain\/radio/);
   const hosts = [
     await addHost('radio.rename.lan', '10.8.2.1', { aliases: ['radio', 'music.rename.lan'] }),
     await addHost('radio.rename.lan', 'fd00:8:2::1', { aliases: ['radio'] }),
   ];
+  // A disabled host is no part of the same row.
+  await api('PATCH', `/hosts/${hosts[1].id}`, { disabled: true });
   const names = async () => (await Promise.all(hosts.map(({ id }) => api('GET', `/hosts/${id}`)))).map((host) => [host.hostname, ...host.aliases].join(' '));
   await signIn(page, `host/${hosts[0].id}`);
   await field(page, 'Name').fill('tuner.rename.lan');
@@ -36,7 +38,7 @@ scenario('what is typed during a save stays in the form', async ({ page }) => {
   const { id } = await addHost('slow.rename.lan', '10.8.2.2');
   await prepareMocks(page);
   await signIn(page, `host/${id}`);
-  await page.route(`**/hosts/${id}*`, async (route) => {
+  await page.route('**/api/v1/edits', async (route) => {
     if (route.request().postData()?.includes('first')) await field(page, 'Comment').fill('second');
     await route.continue();
   });
@@ -51,17 +53,13 @@ scenario('what is typed during a save stays in the form', async ({ page }) => {
 });
 
 scenario('a dialog takes no input during its save, and takes it again after a failure', async ({ page, allow }) => {
-  allow(/status of 409.*hosts/);
-  await addHost('locked', '10.8.2.4');
+  allow(/status of 409.*edits/);
   let hold;
   const held = new Promise((resolve) => (hold = resolve));
-  const isHosts = (url) => url.pathname === '/api/v1/hosts';
-  await page.route(isHosts, (route) => (route.request().method() === 'POST' ? hold(route) : route.fallback()));
+  await page.route('**/api/v1/edits', hold);
   await signIn(page);
-  await typeNewName(page, 'locked', '10.8.2.5');
+  await typeNewName(page, 'locked.rename.lan', '10.8.2.5');
   const dialog = page.getByRole('dialog');
-  await button(dialog, 'Keep both').click();
-  await button(dialog, /^Use locked\./).waitFor();
   await field(dialog, 'Comment').fill('first');
   await page.keyboard.press('Enter');
   await sees(dialog, 'Waiting for the cluster');
@@ -72,12 +70,10 @@ scenario('a dialog takes no input during its save, and takes it again after a fa
 
   await save.fulfill({ status: 409, json: { error: { message: 'not now' } } });
   await sees(dialog, /not now/i);
-  await page.unroute(isHosts);
+  await page.unroute('**/api/v1/edits');
   await page.keyboard.type(' second\n');
   await dialog.waitFor({ state: 'detached' });
-  const hosts = await hostsNamed('locked');
-  for (const { id } of hosts) await api('DELETE', `/hosts/${id}`);
-  assert.equal(hosts.find((host) => host.ip_address === '10.8.2.5').comment, 'first second');
+  assert.equal((await hostsNamed('locked.rename.lan'))[0].comment, 'first second');
 });
 
 scenario('the host of a machine is marked as a node, and keeps its hidden tag', async ({ page }) => {

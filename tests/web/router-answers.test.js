@@ -49,6 +49,8 @@ scenario("a name shows the router's answer, and a save gets the router's tick on
     await sees(page.getByRole('heading', { level: 1 }), 'tv.other.lan');
     await field(page, 'Address').fill('192.168.13.31');
     await button(page, 'Save').click();
+    await sees(page.getByRole('dialog'), 'gateway');
+    await button(page, 'Change all the same').click();
     await message.getByTitle('gateway gets only the names in tick.lan').waitFor();
   } finally {
     await page.close();

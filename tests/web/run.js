@@ -25,5 +25,5 @@ if (!process.env.ROUTER_HOSTS_WEB) {
 
 // The first file needs an empty cluster.
 // No name moves in the first minute after a restart, and the first invitation adds an authority: hence this order.
-for (const file of ['router-answers', 'access', 'names', 'rename', 'move', 'leases', 'answers', 'history', 'import', 'accidents', 'nodes', 'routers', 'checks', 'home', 'layout', 'setup', 'faults', 'invitation', 'pair']) await import(`./${file}.test.js`);
+for (const file of ['router-answers', 'access', 'names', 'rename', 'move', 'leases', 'answers', 'history', 'import', 'accidents', 'nodes', 'routers', 'checks', 'home', 'layout', 'setup', 'faults', 'invitation', 'forms', 'pair']) await import(`./${file}.test.js`);
 await (await import('./browser.js')).runScenarios(process.argv.slice(2));

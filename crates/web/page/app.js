@@ -1,13 +1,13 @@
 // The start of the page: signs in, selects a view by the fragment of the URL, and loads its module.
 
-import { render } from 'preact';
-import { useEffect, useLayoutEffect, useReducer } from 'preact/hooks';
+import { h, render } from 'preact';
+import { useEffect, useLayoutEffect, useReducer, useState } from 'preact/hooks';
 import { ApiError, call } from './api.js';
 import { capital } from './format.js';
 import { Brand, DnsLine, Notices, Side } from './frame.js';
 import { connect, forget } from './live.js';
-import { MoveQuestion } from './move.js';
 import { Question } from './pair.js';
+import { ChangeQuestion } from './question.js';
 import { onUpdate, state, update } from './state.js';
 import { resume, Toast } from './toast.js';
 import { Empty, html, Missing } from './ui.js';
@@ -61,10 +61,15 @@ function view(name) {
 
 const Loading = () => html`<div class="card"><${Missing} what="the view" /></div>`;
 
-const Unloadable = () => html`
-  <div class="card"><${Empty} failed icon="warn" title="Cannot load this view" text="The node did not answer, or now runs another version.">
-    <button onClick=${() => location.reload()}>Reload</button>
-  <//></div>`;
+/** A browser remembers a failed import, so only a reload helps. That waits until the node is back. */
+function Unloadable() {
+  const [epoch] = useState(state.epoch);
+  useEffect(() => void (state.epoch > epoch && !state.lostAt && !state.dialogs.length && location.reload()));
+  return html`
+    <div class="card"><${Empty} failed icon="warn" title="Cannot load this view" text="The node did not answer, or now runs another version.">
+      <button onClick=${() => location.reload()}>Reload</button>
+    <//></div>`;
+}
 
 function App() {
   const [, refresh] = useReducer((/** @type {number} */ count) => count + 1, 0);
@@ -81,19 +86,21 @@ function App() {
     else if (state.me === null) forget();
   }, [isSignedIn]);
 
-  if (state.me === null || arrival.code) return html`<main class="entry"><${Brand} /><${view('sign-in')} ...${arrival} onDone=${enter} /></main>`;
+  if (state.me === null || arrival.code) return html`<main class="entry"><${Brand} /><${view('sign-in')} key=${arrival.code} ...${arrival} onDone=${enter} /></main>`;
   if (!state.me) {
     const error = state.lostAt && new ApiError(0, { message: 'the node does not answer', hint: 'the web UI tries again by itself' });
     return error && html`<main class="entry"><h1><${Brand} /></h1><div class="card"><${Missing} what="the web UI" error=${error} /></div></main>`;
   }
+  // Preact would skip the stored node of a dialog, which then could not follow the state.
+  const [dialog] = state.dialogs;
   return html`
     <div class="frame ${state.lostAt ? 'old' : ''}">
       <button class="skip" onClick=${() => document.querySelector('main')?.focus()}>Skip to the content</button>
       <${Side} current=${tab} />
       <main tabindex="-1"><${DnsLine} /><${Notices} /><${view(name)} view=${name} path=${path} /><${Toast} /></main>
     </div>
-    ${state.dialog}
-    ${state.moves.length > 0 && html`<${MoveQuestion} key=${state.moves[0]} move=${state.moves[0]} />`}
+    ${dialog && h(/** @type {any} */ (dialog.type), { ...dialog.props, key: dialog })}
+    ${state.questions.length > 0 && html`<${ChangeQuestion} key=${state.questions[0]} question=${state.questions[0]} />`}
     ${state.refused.length > 0 && html`<${Question} />`}`;
 }
 
@@ -117,14 +124,14 @@ async function arrive() {
 }
 
 addEventListener('hashchange', () => {
-  update({ dialog: undefined });
+  update({ dialogs: [] });
   arrive();
 });
 
 // `/` goes to the search, `n` opens the form for something new.
 addEventListener('keydown', (event) => {
   const isTyping = event.target instanceof Element && event.target.matches('input:not([type=checkbox]), textarea, select');
-  if (isTyping || state.dialog || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (isTyping || state.dialogs.length || event.ctrlKey || event.metaKey || event.altKey) return;
   const target = document.querySelector({ '/': '[type=search]', n: '[aria-keyshortcuts=n]' }[event.key] ?? ':not(*)');
   if (!(target instanceof HTMLElement)) return;
   event.preventDefault();

@@ -30,7 +30,7 @@ export function fields(host) {
 }
 
 /** The fields that differ: label, old text, new text. @param {Pick<Difference, 'before' | 'after'>} difference */
-export function differing({ before, after }) {
+function differing({ before, after }) {
   const [old, now] = [fields(before), fields(after)];
   const labels = Object.keys({ ...old, ...now }).filter((label) => label !== 'Name' || (before && after));
   return labels.map((label) => [label, old[label] ?? '', now[label] ?? '']).filter(([, from, to]) => from !== to);

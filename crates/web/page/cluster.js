@@ -8,9 +8,10 @@ import { pausedPair, showsVotes, state } from './state.js';
 
 /** @returns {[Tone, string]} */
 export function health() {
+  if (state.hasLeft) return ['info', 'Has left'];
   if (state.lostAt) return ['bad', 'No answer'];
   const verdict = state.status?.verdict;
-  if (verdict === 'healthy') return ['ok', 'Healthy'];
+  if (verdict === 'healthy') return failoverNames().some((name) => position(name)[0] === 'bad') ? ['bad', 'A name is down'] : ['ok', 'Healthy'];
   if (pausedPair()) return ['warn', 'Read-only'];
   if (verdict === 'no quorum') return ['bad', showsVotes() ? 'No quorum' : 'Read-only'];
   return verdict ? ['warn', capital(verdict)] : ['wait', 'Connecting'];
@@ -52,11 +53,18 @@ export const hasFailed = (hook) => hook.result === 'failed' || hook.result === '
 /** The names with failover, without those that only have a site. */
 export const failoverNames = () => state.failover?.names.filter((name) => name.candidates.some((it) => it.priority)) ?? [];
 
+/** Whether a name cannot move, because the cluster takes no change. @param {FailoverName} name */
+export const isFrozen = (name) => state.status?.verdict === 'no quorum' && !name.autonomous;
+
 /** @param {FailoverName} name @returns {[Tone, string]} */
 export function position(name) {
   if (name.why === 'all_down') return ['bad', 'All addresses down'];
   if (name.why === 'no_address') return ['bad', 'No address'];
   if (name.lost_family) return ['bad', `No ${name.lost_family} address`];
+  if (isFrozen(name)) {
+    const observations = name.candidates.filter((target) => name.addresses.includes(target.address)).flatMap((target) => target.observations);
+    return observations.length && observations.every(({ opinion }) => opinion === 'down') ? ['bad', 'Down, and frozen'] : ['warn', 'Frozen'];
+  }
   if (name.candidates.some((it) => it.mode === 'elected')) return ['ok', 'On the elected server'];
   return ['failover', 'stayed', 'drained'].includes(name.why) ? ['warn', 'On the standby'] : ['ok', 'On the primary'];
 }

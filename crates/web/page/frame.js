@@ -1,9 +1,10 @@
 // What surrounds each view: navigation, the health of the cluster and of DNS, and notices about the connection.
 
-import { call, forgetInterrupted } from './api.js';
+import { call } from './api.js';
 import { failoverNames, health, position, standing, TONES } from './cluster.js';
 import { author, capital, clock, count } from './format.js';
 import { AloneNotice, PausedNotice } from './pair.js';
+import { forgetInterrupted } from './sending.js';
 import { outage, pausedPair, state, update } from './state.js';
 import { attempt } from './toast.js';
 import { html, Icon, Menu, Notice, Prose, State } from './ui.js';
@@ -22,7 +23,7 @@ export function Side({ current }) {
       <${Brand} />
       <nav aria-label="Views">${TABS.map(([view, icon]) => html`
         <a href="#/${view}" aria-current=${view === current ? 'page' : undefined}><${Icon} name=${icon} />${capital(view)}
-          ${view === 'failover' && moved > 0 && html`<b aria-hidden="true" title="${count(moved, 'name')} not on the primary">${moved}</b>`}
+          ${view === 'failover' && moved > 0 && html`<b aria-hidden="true" title="${count(moved, 'name')} not safely on the primary">${moved}</b>`}
         </a>`)}
       </nav>
       <a class="health" href="#/nodes">
@@ -44,7 +45,7 @@ export const signOut = (everywhere = false) =>
   attempt(async () => {
     await call('/logout', { method: 'POST', body: everywhere ? { everywhere } : undefined });
     forgetInterrupted();
-    update({ me: null, message: undefined });
+    update({ me: null, hasSessionEnded: false, message: undefined });
   });
 
 /** Whether DNS works. The line is there before the first status, so that the view does not move. */
@@ -62,14 +63,16 @@ export function DnsLine() {
 }
 
 export function Notices() {
-  const { lostAt, noMajority, outdated, status, me } = state;
+  const { lostAt, hasLeft, noMajority, outdated, status, me } = state;
   const pair = pausedPair();
   const others = status?.nodes.filter((node) => node.name !== me?.node && node.web_url?.startsWith('https://') && (lostAt || node.reachable)) ?? [];
   const links = others.length > 0 && html`
     <div class="actions">${others.map((node) => html`<a class="button small" href="${node.web_url}/${location.hash}">Open ${node.name}</a>`)}</div>`;
   return html`
     <div class="notices">
-      ${lostAt && html`
+      ${hasLeft && html`
+        <${Notice} tone="accent" role="alert" title="${me?.node} has left the cluster"><p>This page is no longer current. Open the web UI of another node, and sign in there.</p>${links}<//>`}
+      ${lostAt && !hasLeft && html`
         <${Notice} tone="bad" role="alert" title="${me?.node} does not answer">
           <p>This data is old: it is from ${clock(lostAt, true)}. Nothing can be saved here. The web UI reconnects by itself.</p>${links}
         <//>`}

@@ -1,6 +1,6 @@
 // The stream of events, which keeps the shared state current, and the reads of the views, which follow it.
 
-import { useReducer, useRef } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { API, ApiError, call, send, withQuery } from './api.js';
 import { ownNode, pausedPair, state, update } from './state.js';
 
@@ -17,11 +17,12 @@ let [silence, retry, majority, frame, heardAt] = [0, 0, 0, 0, Date.now()];
  */
 export async function connect(mustPoll = false) {
   disconnect();
+  if (state.hasLeft) return;
   const doubt = setTimeout(() => update({ lostAt: heardAt }), ANSWER_MS_MAX);
   try {
     const { data: me } = await call('/me?optional=true');
     clearTimeout(doubt);
-    update(me ? { me } : { me, lostAt: undefined, dialog: undefined });
+    update(me ? { me, hasSessionEnded: false } : { me, hasSessionEnded: state.hasSessionEnded || Boolean(state.me), lostAt: undefined, dialogs: [] });
     if (me && mustPoll) {
       takeStatus((await call('/cluster')).data);
       update({ failover: (await call(local('/failover'))).data, leases: (await call('/leases')).data, nameless: (await call('/leases?nameless=true')).data });
@@ -69,8 +70,15 @@ function listen() {
   on('leases', (leases) => (state.leases = leases));
   on('nameless', (nameless) => (state.nameless = nameless));
   on('reset', () => state.epoch++);
+  on('left', noteDeparture);
   source.onerror = reconnect;
   silence = setTimeout(reconnect, SILENCE_MS_MAX);
+}
+
+/** The node that serves the page has left the cluster, and will not answer again. */
+export function noteDeparture() {
+  disconnect();
+  update({ hasLeft: true, lostAt: heardAt });
 }
 
 function disconnect() {
@@ -134,17 +142,17 @@ export const local = (path) => withQuery(path, { consistency: 'local' });
  * @param {{ method?: string, keep?: boolean, tick?: unknown, apply?: (data: any, change: Change) => any }} [options]
  *   `keep` shows the data of the previous path meanwhile; a new `tick` reads again; `apply` saves a read if it returns
  *   the data after the change
- * @returns {{ data: any, more: boolean, error: ApiError | undefined, loading: boolean }} `more`: there is a next page
+ * @returns {{ data: any, more: boolean, revision: number, error: ApiError | undefined, loading: boolean, isFresh: boolean }}
+ *   `more`: there is a next page; `isFresh`: the data is not only that of an earlier visit
  */
 export function useRead(path, { method, keep, tick, apply } = {}) {
-  const [, render] = useReducer((/** @type {number} */ count) => count + 1, 0);
   const reader = useRef({
-    path, wanted: '', revision: 0, busy: false,
+    path, wanted: '', revision: 0, busy: false, isFresh: false,
     read: /** @type {Read | undefined} */ (undefined),
     error: /** @type {ApiError | undefined} */ (undefined),
   });
   if (reader.current.path !== path) {
-    reader.current = { path, wanted: '', revision: 0, busy: false, read: keep ? reader.current.read : undefined, error: undefined };
+    reader.current = { path, wanted: '', revision: 0, busy: false, isFresh: false, read: keep ? reader.current.read : undefined, error: undefined };
   }
   const it = reader.current;
   it.read = (path && cache.get(path)) || it.read;
@@ -172,16 +180,17 @@ export function useRead(path, { method, keep, tick, apply } = {}) {
       if (!(error instanceof ApiError)) throw error;
       it.error = error;
     }
-    render(0);
+    it.isFresh = true;
+    update();
     await new Promise((resolve) => setTimeout(resolve, Math.min(2 * (performance.now() - began), PAUSE_MS_MAX)));
     it.busy = false;
-    if (it.wanted !== `${state.epoch} ${tick}` || it.revision < state.revision) render(0);
+    if (it.wanted !== `${state.epoch} ${tick}` || it.revision < state.revision) update();
   }
 
   // Not in an effect, which would wait for the next frame.
   if (path && isDue) read(path);
   const error = state.lostAt && it.read ? undefined : it.error;
-  return { data: it.read?.data, more: it.read?.more ?? false, error, loading: Boolean(path) && !it.error && !cache.has(path || '') && it.busy };
+  return { data: it.read?.data, more: it.read?.more ?? false, revision: it.read?.revision ?? 0, isFresh: it.isFresh, error, loading: Boolean(path) && !it.error && !cache.has(path || '') && it.busy };
 }
 
 /** The node repeats its status every 6 s. */

@@ -32,6 +32,7 @@ export function reworded(failure, body) {
 function aboutName({ reason, field, name }) {
   if (!name) return undefined;
   if (reason === 'DUPLICATE') return `${name} already has this address`;
+  if (reason === 'FAILOVER_EXISTS') return `${name} is a failover name already`;
   if (reason === 'DUPLICATE_RECORD') return `${name} already has this record`;
   if (reason === 'OTHER_SITE' && field === 'site') return `a host of ${name} has another site: enter the same site here, or change the site of the host`;
   return undefined;
@@ -87,7 +88,7 @@ const USABLE_HINTS = [
 
 /** The words for a field of the request that must not be empty. @type {Record<string, string>} */
 const EMPTY_FIELDS = {
-  ip_address: 'enter an address, such as 192.168.1.20',
+  address: 'enter an address, such as 192.168.1.1',
   data: 'the data is empty',
 };
 

@@ -31,7 +31,7 @@ function parseTerm(term) {
     return (host) => inMac(host) || [host.comment ?? '', ...host.tags].some((text) => inText(folded(text)));
   }
   if (!value) return 'a key with a value';
-  if (key === 'tag') return (host) => host.tags.some((tag) => tag.normalize() === value.normalize());
+  if (key === 'tag') return (host) => host.tags.some((tag) => folded(tag) === folded(value));
   const [inText, inName] = [finder(folded(value)), finder(storedName(value))];
   const dot = value.endsWith('.') ? '.' : '';
   /** @type {Test} */

@@ -1,12 +1,15 @@
 // The state that all views share. Each update renders the whole page again; Preact keeps focus and typed text.
 
-/** @import { ComponentChild } from 'preact' */
+/** @import { VNode } from 'preact' */
 /** @import { Change, Failover, Lease, Me, Member, Role, Status } from './types.js' */
-/** @typedef {{ text: string, detail?: string, warnings?: string[], tone?: 'wait' | 'bad', revision?: number, back?: 'Undo' | 'Redo' }} Message */
+/** @typedef {{ text: string, detail?: string, warnings?: string[], tone?: 'wait' | 'bad', stays?: boolean, revision?: number, back?: 'Undo' | 'Redo' }} Message */
+/** @typedef {{ move?: string, warnings: string[], answer: (isConfirmed: boolean) => void }} Question `move`: about its followed names */
 
 export const state = {
   /** Undefined until the node has answered; null if nobody is signed in. @type {Me | null | undefined} */
   me: undefined,
+  /** Whether a session has ended without a sign-out in this tab. */
+  hasSessionEnded: false,
   /** @type {Status | undefined} */
   status: undefined,
   /** @type {Failover | undefined} */
@@ -23,6 +26,8 @@ export const state = {
   epoch: 0,
   /** The time of the node's last answer, if it has stopped answering. @type {number | undefined} */
   lostAt: undefined,
+  /** Whether the node that serves the page has left the cluster. */
+  hasLeft: false,
   /** Whether the majority has been missing for longer than an election takes. */
   noMajority: false,
   /** Whether the node now runs another version than the one that served this page. */
@@ -31,12 +36,12 @@ export const state = {
   changes: [],
   /** @type {Message | undefined} */
   message: undefined,
-  /** @type {ComponentChild} */
-  dialog: undefined,
+  /** The first one is open, and the others wait for it. @type {VNode[]} */
+  dialogs: [],
   /** The refused changes that wait for the answer whether to continue without a node. @type {((mayRepeat: boolean) => void)[]} */
   refused: [],
-  /** The changes that wait for the answer whether to move their followed names. @type {{ text: string, answer: (isConfirmed: boolean) => void }[]} */
-  moves: [],
+  /** The changes that wait for an answer of the user. @type {Question[]} */
+  questions: [],
 };
 
 let listener = () => {};
@@ -62,6 +67,7 @@ export const obstacle = () => (mayContinue() ? undefined : outage());
 
 /** Why the cluster takes no change now; undefined if it does. */
 export function outage() {
+  if (state.hasLeft) return `${state.me?.node} has left the cluster`;
   if (state.lostAt) return `${state.me?.node ?? 'The node'} does not answer`;
   if (!state.noMajority) return undefined;
   const pair = pausedPair();

@@ -1,45 +1,58 @@
 // The message after a change: what happened, which nodes and routers have it, and a way back.
 
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, change, interrupted, url } from './api.js';
+import { API, ApiError, call, url } from './api.js';
 import { once } from './clicks.js';
 import { decoded } from './format.js';
+import { local, useRead } from './live.js';
+import { change, interrupted, settle } from './sending.js';
 import { state, update } from './state.js';
 import { Action, html, Icon, Prose, State } from './ui.js';
 
-/** @import { Options } from './api.js' */
+/** @import { ChangeOptions } from './sending.js' */
 /** @import { Message } from './state.js' */
-/** @import { Commit, Member, Router } from './types.js' */
-
-/** @param {string} text */
-export const say = (text) => update({ message: { text } });
+/** @import { Change, Commit, Member, Router } from './types.js' */
 
 /**
- * Changes names, and reports that with a button that reverses the change. Errors go to the caller.
- * @param {string} text @param {string} path @param {Options} options @param {Message['back']} back
+ * Makes a change, and reports that, with a button that reverses it if that is possible. Errors go to the caller.
+ * @param {string} text @param {string} path @param {ChangeOptions} options @param {Message['back']} [back]
  */
-export async function save(text, path, options, back = 'Undo') {
+export async function save(text, path, options, back) {
   const answer = await change(text, path, options);
-  report(text, { ...answer, changed: hasChanged(answer, options) }, back);
+  report(text, answer, back);
   return answer;
 }
 
-/**
- * Whether a request has made a change. If not, its answer has the newest revision, which is somebody else's.
- * @param {Commit} answer @param {Options} options
- */
-function hasChanged(answer, { method, version }) {
+/** Whether a request has made a change. If not, its answer has the newest revision, which is somebody else's. @param {Commit} answer */
+function hasChanged(answer) {
   if (answer.changed !== undefined) return answer.changed;
-  if (method === 'PATCH') return answer.version !== version;
   if (answer.created === undefined) return true;
   return [answer, answer.records].some((counts) => counts?.created || counts?.updated || counts?.deleted);
 }
 
-/** @param {string} text @param {Commit} answer @param {Message['back']} [back] */
-function report(text, { revision, changed, warnings: ofNode, failover_warnings: ofNames = [], resolver_warnings: compared = [] }, back) {
-  const warnings = [...ofNames, ...compared.map(({ message }) => message)];
-  const detail = ofNode?.filter((warning) => typeof warning === 'string' && !warnings.includes(warning)).join('; ');
-  update({ message: changed === false ? { text: 'Nothing has changed' } : { text, detail, warnings, revision, back } });
+/** @param {string} text @param {Commit} answer @param {Message['back']} back */
+function report(text, answer, back = 'Undo') {
+  const { revision, foreseen = [], warnings: ofNode = [], failover_warnings: ofNames = [], resolver_warnings: compared = [] } = answer;
+  const all = new Set([...ofNode.filter((warning) => typeof warning === 'string'), ...ofNames, ...compared.map(({ message }) => message)]);
+  const warnings = [...all].filter((warning) => !foreseen.includes(warning));
+  update({ message: hasChanged(answer) ? { text, warnings, stays: warnings.length > 0, revision, back } : { text: 'Nothing has changed' } });
+}
+
+setInterval(() => settle(({ label, ifLost }, made) => {
+  const done = { revision: made?.revision, text: label, detail: ifLost ?? 'only the answer was lost', back: /** @type {const} */ ('Undo'), stays: true };
+  update({ message: made ? done : { text: 'the change without an answer was not made', detail: `This did not happen: ${label}`, tone: 'bad' } });
+}), 500);
+
+/** A link to a file of the node. A browser would hide a failure of a plain one. @param {{ path: string, children: import('preact').ComponentChildren }} props */
+export function DownloadLink({ path, children, ...rest }) {
+  async function download() {
+    const { data, headers } = await call(path, { isDownload: true });
+    const [, name = ''] = /filename="(.*)"/.exec(headers.get('content-disposition') ?? '') ?? [];
+    const href = URL.createObjectURL(data);
+    Object.assign(document.createElement('a'), { href, download: name }).click();
+    setTimeout(() => URL.revokeObjectURL(href), SHOWN_MS);
+  }
+  return html`<a class="button" href=${API + path} ...${rest} onClick=${(event) => (event.preventDefault(), attempt(download))}>${children}</a>`;
 }
 
 /** Does work that has no form: its progress and its error become the message. @param {() => Promise<unknown>} work */
@@ -75,11 +88,16 @@ export function Toast() {
     update({ message: undefined });
   };
   useEffect(() => {
-    if (!message || message.tone || message.warnings?.length || isHeld) return undefined;
+    if (!message || message.tone || message.stays || isHeld) return undefined;
     const timer = setTimeout(close, SHOWN_MS);
     return () => clearTimeout(timer);
   }, [message, isHeld]);
   const revision = message?.revision ?? 0;
+  const streamed = state.changes.find((commit) => commit.revision === revision);
+  const read = useRead(revision > 0 && !streamed && local(`/changes?limit=1&after=${revision - 1}&before=${revision + 1}`));
+  /** @type {Change | undefined} */
+  const made = streamed ?? read.data?.[0];
+  const isOfNames = Boolean(made?.hosts || made?.records || made?.moves?.length);
   const writers = state.status?.nodes.filter((node) => node.published || !node.reachable) ?? [];
   const onUndo = () => {
     close();
@@ -93,10 +111,10 @@ export function Toast() {
           ${message.detail && html`<p><${Prose} text=${message.detail} /></p>`}
           ${message.warnings?.map((text) => html`<p><${State} tone="warn"><span><${Prose} text=${text} /></span><//></p>`)}
         </div>
-        ${revision > 0 && html`<span>${writers.map((node) => html`<${Written} key=${node.name} node=${node} revision=${revision} />`)}
+        ${isOfNames && html`<span>${writers.map((node) => html`<${Written} key=${node.name} node=${node} revision=${revision} />`)}
           ${state.status?.routers?.map((router) => html`<${Answered} key=${router.name} router=${router} revision=${revision} />`)}</span>`}
         <div class="actions">
-          ${message.back && html`<${Action} icon="undo" onClick=${onUndo}>${message.back}<//>`}
+          ${made?.undoable && html`<${Action} icon="undo" onClick=${onUndo}>${message.back}<//>`}
           <button class="icon" aria-label="Dismiss" onClick=${close}><${Icon} name="x" /></button>
         </div>
       </div>`}

@@ -6,7 +6,7 @@
  *   account?: string | null }} Me
  * @typedef {{ line: number, record?: number, reason: string, message: string }} FileLine
  * @typedef {{ created: number, updated: number, deleted: number }} Counts
- * @typedef {Partial<Counts> & { revision?: number, changed?: boolean, version?: string, records?: Counts,
+ * @typedef {Partial<Counts> & { revision?: number, changed?: boolean, records?: Counts, foreseen?: string[],
  *   warnings?: unknown[], failover_warnings?: string[], resolver_warnings?: { message: string }[] }} Commit
  *
  * @typedef {{ id: string, tags: string[], comment: string | null, version: string, updated_at: string,
@@ -26,7 +26,7 @@
  *   check: string | null, interval_ms: number | null, timeout_ms: number | null, verdict: string | null,
  *   status?: string, contains?: string, host?: string, down_after_ms?: number,
  *   since: string | null, falls: number, wait_seconds?: number, observations: Observation[] }} Candidate
- * @typedef {{ name: string, site: string | null, addresses: string[], why: string, explanation: string,
+ * @typedef {{ name: string, site: string | null, version?: string, addresses: string[], why: string, explanation: string,
  *   lost_family?: string, decided_by?: string, last_known?: boolean, autonomous?: boolean, since: string | null, candidates: Candidate[] }} FailoverName
  * @typedef {{ name: string, site: string | null, address: string, loses_check: boolean, loses_autonomy: boolean }} WeakenedList
  * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
@@ -34,7 +34,7 @@
  * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move
  * @typedef {{ revision: number, previous: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
  *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[], rejoined?: string,
- *   records?: number, object?: string, machine?: string, drained?: string[], resumed?: string[] }} Change
+ *   undoable: boolean, records?: number, object?: string, machine?: string, drained?: string[], resumed?: string[] }} Change
  * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
  *   revision: number, entry_count: number }} Snapshot
  * @typedef {{ session_id: string, owner: string, began_at: string, staged: number }} EditSession
@@ -57,7 +57,7 @@
  *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
  *   vips?: { address: string, interface: string, state: string, cause: string | null, unanswered?: boolean, proven?: boolean }[],
  *   alone?: { since: string | null }, web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number,
- *   silent_since?: string, other_of_pair?: number, may_lack_changes?: boolean }} Member
+ *   has_vote: boolean, spare_without: number | null, silent_since?: string, other_of_pair?: number, may_lack_changes?: boolean }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote
  * @typedef {{ kind: string, command: string | null, node: string | null, text: string | null }} Remedy
@@ -73,6 +73,7 @@
  * @typedef {{ node: string, absent: string, changes: number }} LoneNode
  * @typedef {{ name: string, from: string[], to: string[], stays: boolean }} ExpectedMove
  * @typedef {{ verdict: string, alone?: LoneNode, moves_if_alone?: ExpectedMove[], explanation: string, nodes: Member[], routers?: Router[], third_vote?: ThirdVote, spare_voters?: number,
+ *   votes?: { present: number, all: number, needed: number },
  *   dns: { state: DnsState, line: string, summary: string, problem?: number, is_checking?: boolean, addresses: DnsAddress[] }, problems?: Problem[],
  *   machines?: { node: number, checks_resolver: boolean, addresses: object[] }[],
  *   alarms?: { id: string, kind: string, text: string, since: string | null }[], leader_since?: string,
@@ -85,9 +86,9 @@
  *   backups: Outcome | null, dhcp?: Outcome | null, dns: { address: string | null, site: string | null, outcome: Outcome }[] }[] }} Doctor
  * @typedef {{ destination: string, node: string, error: string | null }} Delivery
  *
- * @typedef {{ id: string, name: string | null, role: string, created_by: string, ends_at: string | null }} Invitation
+ * @typedef {{ id: string, name: string | null, role: string, replaces: string | null, created_by: string, ends_at: string | null }} Invitation
  * @typedef {{ identity: string, name: string, role: string, valid_until: string | null, state: string }} Certificate
- * @typedef {{ name: string, role: Role, created_at: string, created_by: string, has_password?: boolean,
+ * @typedef {{ name: string, role: Role, version: string, created_at: string, created_by: string, has_password?: boolean,
  *   domain?: string | null, expires_at?: string | null, expired?: boolean }} Login
  * @typedef {{ revision: number, format: string, processed: number, created: number, updated: number, deleted: number,
  *   skipped: number, records: Counts & { processed: number, skipped: number }, changes?: Difference[], invalid: FileLine[], invalid_total: number, omitted: FileLine[],

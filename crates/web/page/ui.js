@@ -134,8 +134,8 @@ export function Missing({ what, error, rows = 6 }) {
 export function Progress({ after = 0, children }) {
   const [passed, setPassed] = useState(0);
   useEffect(() => {
-    // During the question about a move, the work waits for the user.
-    const timer = setInterval(() => setPassed((before) => (state.moves.length ? -0.5 : before + 0.5)), 500);
+    // During a question, the work waits for the user.
+    const timer = setInterval(() => setPassed((before) => (state.questions.length ? -0.5 : before + 0.5)), 500);
     return () => clearInterval(timer);
   }, []);
   return passed >= after && html`

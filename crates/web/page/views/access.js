@@ -1,14 +1,15 @@
 // Access: one's own session, accounts, tokens, client certificates, and the root certificate for browsers.
 
-import { API, change, changeOnce, renewSession, url } from '../api.js';
+import { url } from '../api.js';
 import { author, capital, date, decoded, listed, remaining } from '../format.js';
 import { Confirm, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
 import { signOut } from '../frame.js';
 import { useRead } from '../live.js';
+import { change } from '../sending.js';
 import { may, ROLES, state } from '../state.js';
-import { attempt, say } from '../toast.js';
+import { attempt, DownloadLink, save } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, State, Table } from '../ui.js';
-import { Invitations } from './invitations.js';
+import { Invitations, LOST_INVITATION } from './invitations.js';
 import { Secret } from './secret.js';
 
 /** @import { ComponentChild } from 'preact' */
@@ -41,9 +42,22 @@ const badge = (role) => html`<span class="kind ${role === 'admin' ? 'changed' : 
 /** @param {Login} login */
 const created = ({ created_at, created_by }) => `${date(created_at)} by ${author(created_by)}`;
 
-/** Asks, and then deletes. @param {string} verb @param {string} name @param {string} text @param {string} path @param {ComponentChild} [warning] */
-const confirmEnd = (verb, name, text, path, warning) => () => openDialog(html`
-  <${Confirm} title="${verb} ${name}?" action=${verb} warning=${warning} run=${() => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} ${verb === 'Remove' ? 'removed' : 'revoked'}`))}>${text}<//>`);
+/** The present state of an account or token; undefined after its end. @param {string} list its path @param {Login} login */
+function useLogin(list, login) {
+  /** @type {Login[] | undefined} */
+  const all = useRead(list).data;
+  return all ? all.find(({ name }) => name === login.name) : login;
+}
+
+/** Asks, and then deletes. @param {{ verb: string, name: string, path: string, warning?: ComponentChild, gone?: () => string | false, children: string }} props */
+const End = ({ verb, name, path, ...rest }) => html`
+  <${Confirm} title="${verb} ${name}?" action=${verb} run=${() => save(`${name} ${verb === 'Remove' ? 'removed' : 'revoked'}`, path, { method: 'DELETE' })} ...${rest} />`;
+
+/** @param {{ list: string, login: Login, verb: string, warning?: ComponentChild, children: string }} props */
+function EndLogin({ list, login, ...rest }) {
+  const exists = useLogin(list, login);
+  return html`<${End} name=${login.name} path=${list + url`/${login.name}`} gone=${() => !exists && login.name} ...${rest} />`;
+}
 
 /** @param {{ name: string, url: string }} account */
 const showLink = ({ name, url: link }) => openDialog(html`
@@ -54,15 +68,14 @@ function Accounts() {
   const rows = /** @type {Login[] | undefined} */ (read.data)?.map((user, _, users) => {
     const warning = user.role === 'admin' && users.filter((it) => it.role === 'admin').length === 1 && html`
       <${Notice} role="status" title="${user.name} is the only admin account"><p>Afterwards, an admin can sign in only with a link from <code>router-hosts web</code>.</p><//>`;
-    const path = url`/users/${user.name}`;
     // A reset would end this session, and with it the dialog that has the link.
     const isOwn = user.name === state.me?.account;
-    const reset = () => openDialog(html`<${Reset} name=${user.name} path="${path}/password" />`);
+    const reset = () => openDialog(html`<${Reset} login=${user} />`);
     const menu = html`
       <${Menu} label="Actions for ${user.name}">
-        <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${user} path=${path} warning=${warning} />`)}>Change role<//>
+        <${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} list="/users" login=${user} warning=${warning} />`)}>Change role<//>
         ${!isOwn && html`<${Action} icon="key" onClick=${reset}>Reset password<//>`}
-        <${Action} icon="trash" onClick=${confirmEnd('Remove', user.name, 'The account and its sessions end at once.', path, warning)}>Remove<//>
+        <${Action} icon="trash" onClick=${() => openDialog(html`<${EndLogin} list="/users" login=${user} verb="Remove" warning=${warning}>The account and its sessions end at once.<//>`)}>Remove<//>
       <//>`;
     return { key: user.name, cells: [user.name, badge(user.role), html`<${State} tone=${user.has_password ? 'ok' : 'wait'}>${user.has_password ? 'Set' : 'Not set yet'}<//>`, created(user), menu] };
   });
@@ -76,12 +89,11 @@ function Accounts() {
 function Tokens() {
   const read = useRead('/tokens');
   const rows = /** @type {Login[] | undefined} */ (read.data)?.map((token) => {
-    const path = url`/tokens/${token.name}`;
     const end = token.expired ? html`<${State} tone="bad">Expired<//>` : token.expires_at ? `In ${remaining(token.expires_at)}` : 'Never';
     const menu = html`
       <${Menu} label="Actions for ${token.name}">
-        ${!token.domain && html`<${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} login=${token} path=${path} />`)}>Change role<//>`}
-        <${Action} icon="trash" onClick=${confirmEnd('Revoke', token.name, 'Programs that use this token are refused at once.', path)}>Revoke<//>
+        ${!token.domain && html`<${Action} icon="user" onClick=${() => openDialog(html`<${NewRole} list="/tokens" login=${token} />`)}>Change role<//>`}
+        <${Action} icon="trash" onClick=${() => openDialog(html`<${EndLogin} list="/tokens" login=${token} verb="Revoke">Programs that use this token are refused at once.<//>`)}>Revoke<//>
       <//>`;
     return { key: token.name, cells: [token.name, html`${badge(token.role)}${token.domain && `only ${decoded(token.domain)}`}`, end, created(token), menu] };
   });
@@ -96,7 +108,9 @@ function Certificates() {
   const clients = /** @type {Certificate[] | undefined} */ (read.data?.certificates)?.filter((it) => it.role !== 'node');
   const revoked = clients?.filter((it) => it.state === 'revoked') ?? [];
   const rows = clients?.filter((it) => it.state !== 'revoked').map(({ identity, role, valid_until, state: validity }) => {
-    const onRevoke = confirmEnd('Revoke', author(identity), 'Its certificate is refused at once, and an account or token of this identity ends, too.', url`/certificates/${identity}`);
+    const warning = identity === state.me?.identity && html`<${Notice} role="status" title="You are signed in with this certificate" />`;
+    const onRevoke = () => openDialog(html`
+      <${End} verb="Revoke" name=${author(identity)} path=${url`/certificates/${identity}`} warning=${warning}>Its certificate is refused at once, and an account or token of this identity ends, too.<//>`);
     const isOfMember = state.status?.nodes.some((node) => identity === `admin:root@${node.name}.${node.id}`);
     const menu = !isOfMember && html`<${Menu} label="Actions for ${author(identity)}"><${Action} icon="trash" onClick=${onRevoke}>Revoke<//><//>`;
     const tone = validity === 'valid' ? 'ok' : validity === 'unknown' ? 'wait' : 'bad';
@@ -112,9 +126,9 @@ function Certificates() {
 
 function Trust() {
   const { data, error } = useRead('/trust');
-  const create = () => attempt(() => changeOnce('/trust', { method: 'POST' }).then(() => say('Root certificate created')));
+  const create = () => attempt(() => save('Root certificate created', '/trust', { method: 'POST' }));
   const actions = data && (data.created
-    ? html`<a class="button" href="${API}/trust/root.crt" download><${Icon} name="down" />Download the root</a>`
+    ? html`<${DownloadLink} path="/trust/root.crt"><${Icon} name="down" />Download the root<//>`
     : html`<${Action} needs="admin" icon="shield" onClick=${create}>Create the root<//>`);
   const about = data && `Browsers warn about this web UI until they have the cluster's root certificate. It is valid only for private addresses and names in ${listed(data.domains)}.`;
   return html`
@@ -142,13 +156,18 @@ export function NewLogin({ kind, defaultRole = 'editor' }) {
   async function onSubmit() {
     const name = form.values.name.trim();
     if (!name) throw invalid('name', 'enter a name');
-    const post = (/** @type {string} */ path, more = {}) => changeOnce(path, { method: 'POST', body: { name, role, ...more } });
-    if (kind === 'account') return showLink(await post('/users'));
+    /** @param {string} path @param {string} ifLost */
+    async function post(path, ifLost, more = {}) {
+      const created = await change(`${capital(kind)} ${name} created`, path, { method: 'POST', body: { name, role, ...more }, once: true, ifLost });
+      form.close();
+      return created;
+    }
+    if (kind === 'account') return showLink(await post('/users', LOST_LINK));
     if (kind === 'client') {
-      const { token } = await post('/cluster/invitations');
+      const { token } = await post('/cluster/invitations', LOST_INVITATION);
       return openDialog(html`<${Secret} title="The invitation for ${name}" text="router-hosts join ${token}" withQr>Run this on the machine that is to have access, within 15 minutes. It works once.<//>`);
     }
-    const { token } = await post('/tokens', { expires: expires || undefined, domain: (role === 'editor' && domain.trim()) || undefined });
+    const { token } = await post('/tokens', 'its secret was lost with the answer: revoke it, and create another one', { expires: expires || undefined, domain: (role === 'editor' && domain.trim()) || undefined });
     return openDialog(html`<${Secret} title="The token ${name}" text=${token}>Copy it now: it is not shown again. Send it in the header <code>Authorization: Bearer</code>.<//>`);
   }
   return html`
@@ -161,31 +180,37 @@ export function NewLogin({ kind, defaultRole = 'editor' }) {
     <//>`;
 }
 
-/** @param {{ login: Login, path: string, warning?: ComponentChild }} props `warning`: about the loss of the present role */
-function NewRole({ login: { name, role }, path, warning }) {
-  const form = useForm({ role });
-  async function onSubmit() {
-    const text = `${name} has the ${form.values.role} role`;
-    await change(text, path, { method: 'PATCH', body: form.values });
-    form.close();
-    say(text);
-  }
-  return html`<${Dialog} title="The role of ${name}" form=${form} onSubmit=${onSubmit}><${RoleField} form=${form} />${form.values.role !== role && warning}<//>`;
+/** @param {{ list: string, login: Login, warning?: ComponentChild }} props `warning`: about the loss of the present role */
+function NewRole({ list, login, warning }) {
+  const present = useLogin(list, login);
+  const { name, role, version } = present ?? login;
+  const form = useForm({ role }, {}, { edits: name });
+  const onSubmit = () => save(`${name} has the ${form.values.role} role`, list + url`/${name}`, { method: 'PATCH', body: form.values, version }).then(form.close);
+  return html`<${Dialog} title="The role of ${name}" gone=${!present && name} form=${form} onSubmit=${onSubmit}><${RoleField} form=${form} />${form.isUsed && warning}<//>`;
 }
 
-/** @param {{ name: string, path: string }} props */
-const Reset = ({ name, path }) => html`
-  <${Dialog} danger title="Reset the password of ${name}?" action="Reset" form=${useForm({})} onSubmit=${() => changeOnce(path, { method: 'DELETE' }).then(showLink)}>
-    <p>The password and all sessions of the account end. You get a link with which to choose a new one.</p>
-  <//>`;
+/** @param {{ login: Login }} props */
+function Reset({ login }) {
+  const { name } = login;
+  const exists = useLogin('/users', login);
+  const form = useForm({});
+  async function onSubmit() {
+    const account = await change(`The password of ${name} is reset`, url`/users/${name}/password`, { method: 'DELETE', once: true, ifLost: LOST_LINK });
+    form.close();
+    showLink(account);
+  }
+  return html`
+    <${Dialog} danger title="Reset the password of ${name}?" action="Reset" gone=${!exists && name} form=${form} onSubmit=${onSubmit}>
+      <p>The password and all sessions of the account end. You get a link with which to choose a new one.</p>
+    <//>`;
+}
 
 /** @param {{ account: string }} props */
 function NewPassword({ account }) {
   const form = useForm({ current_password: '', password: '' }, { WRONG_PASSWORD: 'current_password', INVALID_PASSWORD: 'password' });
   async function onSubmit() {
-    await renewSession(url`/users/${account}/password`, { method: 'PUT', body: form.values });
+    await save('Password changed', url`/users/${account}/password`, { method: 'PUT', body: form.values, once: true, renewsSession: true });
     form.close();
-    say('Password changed');
   }
   return html`
     <${Dialog} title="Change password" form=${form} onSubmit=${onSubmit}>
@@ -195,5 +220,6 @@ function NewPassword({ account }) {
     <//>`;
 }
 
+const LOST_LINK = 'the link was lost with the answer: reset the password to get a new one';
 /** @type {Record<string, string>} */
 const RIGHTS = { viewer: 'sees names, history and nodes', editor: 'changes names', admin: 'manages names, nodes and access' };

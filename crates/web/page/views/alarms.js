@@ -1,11 +1,12 @@
 // The cards of Setup that outlive a machine: the destinations of alarms, and the backups.
 
-import { API, changeOnce, url } from '../api.js';
+import { call, url } from '../api.js';
 import { ago, author, count, duration } from '../format.js';
 import { Check, Confirm, Dialog, Field, openDialog, useForm } from '../forms.js';
 import { local } from '../live.js';
+import { change } from '../sending.js';
 import { may, reload, state } from '../state.js';
-import { attempt, say } from '../toast.js';
+import { attempt, DownloadLink, save } from '../toast.js';
 import { Action, Card, html, Icon, Menu, State, Table } from '../ui.js';
 
 /** @import { Delivery, Status } from '../types.js' */
@@ -14,11 +15,12 @@ import { Action, Card, html, Icon, Menu, State, Table } from '../ui.js';
 export function Alarms({ status: { destinations = [] } }) {
   const rows = destinations.map(({ name, origin, heartbeat, summary, after_seconds: after, error }) => {
     const path = url`/alarms/destinations/${name}`;
-    const remove = () => changeOnce(path, { method: 'DELETE' }).then(() => say(`${name} removed`));
-    const ask = () => openDialog(html`<${Confirm} title="Remove ${name}?" action="Remove" run=${remove}>It gets no more messages. To add it again, you need its URL.<//>`);
+    const remove = () => save(`${name} removed`, path, { method: 'DELETE' });
+    const gone = () => !state.status?.destinations?.some((other) => other.name === name) && name;
+    const ask = () => openDialog(html`<${Confirm} title="Remove ${name}?" action="Remove" run=${remove} gone=${gone}>It gets no more messages. To add it again, you need its URL.<//>`);
     const menu = may('admin') && html`
       <${Menu} label="Actions for ${name}">
-        <${Action} needs="admin" icon="to" onClick=${() => attempt(() => changeOnce(`${path}/test`, { method: 'POST' }).then(showTest))}>Test<//>
+        <${Action} needs="admin" icon="to" onClick=${() => attempt(() => call(`${path}/test`, { method: 'POST' }).then(({ data }) => showTest(data)))}>Test<//>
         <${Action} needs="admin" icon="trash" onClick=${ask}>Remove<//>
       <//>`;
     const when = after ? `after ${duration(after * 1000)}` : 'at once';
@@ -37,7 +39,11 @@ export function NewDestination({ isHeartbeat = false }) {
   const form = useForm({ url: '', name: '', summary: true, heartbeat: isHeartbeat }, { DESTINATION_EXISTS: 'name' });
   const { name, summary, heartbeat } = form.values;
   const body = { ...form.values, name: name.trim(), summary: summary && !heartbeat };
-  const onSubmit = () => changeOnce('/alarms/destinations', { method: 'POST', body }).then(showTest);
+  async function onSubmit() {
+    const tested = await change('Destination added', '/alarms/destinations', { method: 'POST', body, once: true, ifLost: 'test it from its menu' });
+    form.close();
+    showTest(tested);
+  }
   return html`
     <${Dialog} title="Add destination" action="Add and test" form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="url" label="URL" mono placeholder="https://ntfy.sh/SECRET"
@@ -76,5 +82,5 @@ export function Backups({ status: { backup, nodes } }) {
 export function Download() {
   const [path, label] = state.noMajority ? [local('/backup'), 'Download this node’s copy'] : ['/backup', 'Download a backup'];
   const about = state.noMajority ? 'After a restore of this backup, clients need invitations.' : 'The command “router-hosts backup key” prints the recovery key.';
-  return html`<a class="button" href=${API + path} download aria-label=${label} title="Keep the file private. ${about}"><${Icon} name="down" /><span class="wide">${label}</span></a>`;
+  return html`<${DownloadLink} path=${path} aria-label=${label} title="Keep the file private. ${about}"><${Icon} name="down" /><span class="wide">${label}</span><//>`;
 }

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { url, withQuery } from '../api.js';
-import { failoverLink, failoverNames, position } from '../cluster.js';
+import { failoverLink, failoverNames, isFrozen, position } from '../cluster.js';
 import { author, capital, checkOptions, clock, count, date, decoded, elapsed, listed, moment } from '../format.js';
 import { Confirm, openDialog } from '../forms.js';
 import { local, useRead } from '../live.js';
@@ -19,7 +19,15 @@ import { NewName } from './name-form.js';
 export default function Failover({ path: [typed = '', site] }) {
   const [names, wanted] = [failoverNames(), storedName(typed)];
   const [worst] = ['bad', 'warn', 'ok'].flatMap((tone) => names.filter((it) => position(it)[0] === tone));
-  const current = names.find((it) => it.name === wanted && it.site === (site ?? null)) ?? names.find((it) => it.name === wanted || it.candidates.some(({ address }) => address === wanted)) ?? worst;
+  // The first name that is shown stays, also after its end: another one must not slip under the pointer.
+  const [shown] = useState(new Set());
+  const exact = names.find((it) => it.name === wanted && it.site === (site ?? null));
+  const similar = wanted ? names.find((it) => it.name === wanted || it.candidates.some(({ address }) => address === wanted)) : worst;
+  const current = exact ?? (shown.has(failoverLink({ name: wanted, site })) ? undefined : similar);
+  if (current && location.hash.startsWith('#/failover')) {
+    shown.add(failoverLink(current));
+    if (!exact) history.replaceState(null, '', failoverLink(current));
+  }
   const add = () => openDialog(html`<${NewName} type="Failover" />`);
   const text = `A failover name has several addresses. Every node checks them, and all move the name to a standby when a majority sees its server fail.${may('admin') ? '' : ' An admin can add one.'}`;
   return html`
@@ -28,15 +36,16 @@ export default function Failover({ path: [typed = '', site] }) {
         <${Action} needs="admin" class="primary" icon="plus" aria-keyshortcuts="n" aria-label="New failover name" onClick=${add}><span>New<span class="wide"> failover name</span></span><//>
       <//>
       ${!state.failover && html`<div class="card"><${Missing} what="the failover names" /></div>`}
-      ${state.failover && !current && html`<div class="card"><${Empty} icon="failover" title="No failover names yet" text=${text} /></div>`}
-      ${current && html`
+      ${state.failover && !names.length && html`<div class="card"><${Empty} icon="failover" title="No failover names yet" text=${text} /></div>`}
+      ${names.length > 0 && html`
         <div class="choices">${names.map((name) => html`
           <a key=${failoverLink(name)} class="card choice" href=${failoverLink(name)} aria-current=${name === current ? 'true' : undefined}>
             <span><${Name} name=${name.name} />${name.site && html` <span class="kind">${name.site}</span>`}</span><code>${name.addresses[0]}${name.addresses.length > 1 && ', …'}</code>
             <${State} tone=${position(name)[0]}>${position(name)[1]}${name.since && name.why !== 'all_down' && ` for ${elapsed(name.since)}`}<//>
           </a>`)}
         </div>
-        <${Detail} key=${failoverLink(current)} name=${current} />`}
+        ${current ? html`<${Detail} key=${failoverLink(current)} name=${current} />`
+          : html`<div class="card"><${Empty} icon="failover" title="${decoded(wanted)} has no failover${site ? ` in ${site}` : ''}" text="It may have ended. Choose another name above." /></div>`}`}
     </section>`;
 }
 
@@ -47,7 +56,7 @@ function Detail({ name }) {
   const [title, path] = [decoded(name.name), url`/failover/${name.name}`];
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
-  const onReturn = () => attempt(() => save(`${name.name} returned to the primary`, `${path}/return`, { method: 'POST' }));
+  const onReturn = () => attempt(() => save(`${name.name} returned to the primary${name.site ? ` in ${name.site}` : ''}`, withQuery(`${path}/return`, { site: others.length ? name.site ?? '' : undefined }), { method: 'POST' }));
   const isVacant = Boolean(name.site && state.failover?.observers.length) && !observers.length && !state.failover?.observers.some((it) => it.problem);
   // A request without a site ends the failover at all sites. Lists that share an address end only together, unless the site has no node.
   const lists = failoverNames().filter((it) => it.name === name.name);
@@ -55,13 +64,25 @@ function Detail({ name }) {
   const isShared = others.some((it) => it.candidates.some(({ id }) => name.candidates.some((own) => own.id === id)));
   const sites = (isShared && !isVacant) || !name.site ? others.map((it) => it.site ?? 'the other sites') : [];
   const only = sites.length ? null : name.site;
-  const end = () => save(`${name.name} is an ordinary name now${only ? ` at ${only}` : ''}`, withQuery(path, { site: only }), { method: 'DELETE' });
-  const onDrain = (/** @type {Candidate} */ { address, standing }) => attempt(() => (standing === 'drained'
-    ? save(`${address} resumed`, url`/addresses/${address}/resume`, { method: 'POST' })
-    : save(`${address} drained`, url`/addresses/${address}/drain`, { method: 'POST' })));
-  const confirm = () => openDialog(html`
-    <${Confirm} title="End the failover of ${title} at all sites?" action="End everywhere" run=${end}>This also ends it at ${sites.join(', ')}. Each site keeps its present answer.<//>`);
-  const onEnd = () => (sites.length ? confirm() : attempt(end));
+  const now = () => failoverNames().find((list) => list.name === name.name && list.site === name.site);
+  const end = () => save(`${name.name} is an ordinary name now${only ? ` at ${only}` : ''}`, withQuery(path, { site: only }), { method: 'DELETE', version: only === name.site ? name.version : undefined });
+  const ending = only ? [name] : lists;
+  const deleted = [...new Set(ending.flatMap((list) => list.candidates.map(({ address }) => address)))].filter((address) => !lists.some((list) => (ending.includes(list) ? list.addresses : list.candidates.map((target) => target.address)).includes(address)));
+  const confirmEnd = () => openDialog(html`
+    <${Confirm} title="End the failover of ${title}${sites.length ? ' at all sites' : ''}?" action=${sites.length ? 'End everywhere' : 'End the failover'} run=${end} gone=${() => !now() && `The failover of ${title}`}>
+      ${sites.length > 0 && `This also ends it at ${sites.join(', ')}. `}The present answer stays. ${deleted.length > 0 && `This deletes the ${deleted.length > 1 ? 'hosts' : 'host'} at ${listed(deleted)}, with tags and comment.`}
+    <//>`);
+  const onEnd = () => (sites.length || deleted.length ? confirmEnd() : attempt(end));
+  /** @param {Candidate} target */
+  function onDrain({ address, standing }) {
+    const [verb, done] = standing === 'drained' ? ['resume', 'resumed'] : ['drain', 'drained'];
+    const run = () => save(`${address} ${done}`, url`/addresses/${address}/${verb}`, { method: 'POST' });
+    const affected = failoverNames().filter((list) => list !== name && list.candidates.some((target) => target.address === address));
+    if (verb === 'resume' || !affected.length) return attempt(run);
+    const titles = affected.map((list) => decoded(list.name) + (list.site ? ` in ${list.site}` : ''));
+    return openDialog(html`<${Confirm} title="Drain ${address}?" action="Drain" run=${run}>This also takes the address out of ${listed(titles)}.<//>`);
+  }
+  const whyNoReturn = name.candidates[0].standing === 'drained' ? 'The primary is drained' : position(name)[0] === 'ok' ? 'It is on the primary' : 'The primary is not up';
   return html`
     <div class="card detail">
       <header>
@@ -71,12 +92,13 @@ function Detail({ name }) {
           <p>${check ? html`Check <code>${check}</code> every ${(interval_ms ?? 0) / 1000} s${options && `: ${options}`}. ${MODES[mode === 'autonomous' && !name.autonomous ? 'failback' : mode ?? '']}` : 'It has no check, and moves only when an address is drained.'}</p>
         </div>
         <div class="actions">
-          <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${title} failover=${name} />`)}>Edit<//>
+          <${Action} needs="admin" onClick=${() => openDialog(html`<${NewName} type="Failover" name=${title} edited=${name} />`)}>Edit<//>
           ${mode === 'stay' && html`
-            <${Action} disabled=${!canReturn} title=${canReturn ? undefined : position(name)[0] === 'ok' ? 'It is on the primary' : 'The primary is not up'} onClick=${onReturn}>Return to primary<//>`}
+            <${Action} disabled=${!canReturn} title=${canReturn ? undefined : whyNoReturn} onClick=${onReturn}>Return to primary<//>`}
           ${may('admin') && html`<${Menu} label="Actions for ${title}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
         </div>
       </header>
+      ${isFrozen(name) && html`<${Notice} role="status" title="This name is frozen"><p>It cannot move until the cluster takes changes again. The verdicts are from before.</p><//>`}
       ${(name.decided_by || name.lost_family || name.last_known) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
       <table class="matrix" aria-label="Observations">
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
@@ -122,7 +144,8 @@ function Verdict({ target: { verdict, observations, since, falls, wait_seconds: 
   if (!verdict || (observations.length && !opinions.length)) return html`<b class="wait">Unchecked</b>${verdict && html`<small>Not in [checks] allow</small>`}`;
   const agreeing = opinions.filter((it) => ['up', 'failing'].includes(it.opinion) === (verdict === 'up')).length;
   const basis = wait ? `Up again; waits ${wait < 60 ? `${wait} s` : `${wait / 60} min`} after ${count(falls, 'fall')}` : `${agreeing} of ${opinions.length}`;
-  return html`<b class=${verdict === 'up' ? 'ok' : 'bad'}>${capital(verdict)}</b><small>${basis}${since && !wait && `, since ${moment(since)}`}</small>`;
+  const isOutdated = verdict === 'up' && opinions.length > 0 && !agreeing;
+  return html`<b class=${isOutdated ? 'warn' : verdict === 'up' ? 'ok' : 'bad'}>${isOutdated ? 'Was up' : capital(verdict)}</b><small>${basis}${since && !wait && `, since ${moment(since)}`}</small>`;
 }
 
 /** @param {{ name: FailoverName }} props */
@@ -168,9 +191,9 @@ function Timeline({ name }) {
       })}
       <div class="lane axis"><span /><div>${[0, 1, 2, 3, 4, 5].map((step) => html`<i class=${step % 3 ? 'wide' : ''}>${tick(start + ((end - start) * step) / 6)}</i>`)}<i>Now</i></div></div>
     </div>
-    <ol class="moves">${changes.filter((it) => it.at >= start).toReversed().slice(0, LISTED_MAX).map(({ revision, at, move, judged, changed_by }) => {
+    <ol class="moves">${changes.filter((it) => it.at >= start).toReversed().slice(0, LISTED_MAX).map(({ revision, at, move, judged, changed_by, differences }) => {
       const target = move && place(move.after)[1].toLowerCase();
-      const moved = !move?.before.length ? 'Created' : target === 'primary' ? 'Returned to the primary' : `Moved to ${target === 'standby' ? 'the standby' : target || 'no address'}`;
+      const moved = !move?.before.length ? 'Created' : differences.some((row) => row.change !== 'changed') ? 'Edited' : target === 'primary' ? 'Returned to the primary' : `Moved to ${target === 'standby' ? 'the standby' : target || 'no address'}`;
       const causes = judged.map(({ address, verdict, observations }) => {
         const agreeing = observations.filter((it) => it.opinion !== 'not_allowed' && (it.opinion === 'up') === (verdict === 'up')).map((it) => it.observer);
         if (!agreeing.length && verdict === 'up') return `No node probes ${address} any more`;

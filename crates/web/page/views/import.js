@@ -71,6 +71,7 @@ export default function Import() {
       throw failure;
     }
   });
+  useEffect(() => void (form.isDone && (location.hash = '#/names')), [form.isDone]);
   const outdated = preview?.warnings.filter((it) => it.reason === 'OUTDATED_ROW') ?? [];
   const deletesMany = deletesAll || deleted > UNASKED_MAX;
   const ask = (/** @type {Event} */ event) => openDialog(html`
@@ -146,6 +147,8 @@ export default function Import() {
       ${preview && html`
         <div class="card">
           <${Preview} preview=${preview} changed=${changed} />
+        </div>
+        <div class="card decision">
           ${form.busy && html`<${Progress}>${outage() ? `${outage()}. Trying again…` : `Making ${count(changed, 'change')}…`}<//>`}
           <footer>
             <p>All names are imported as one change${changed <= UNDOABLE_MAX ? ', which you can undo.' : '. It may be too large for Undo: create a snapshot first.'}</p>
@@ -231,7 +234,7 @@ const lines = (result, shown, total) => html`
   ${shown.map(({ line, record, message }) => html`
     <tr>
       <td><span class="kind left">${result}</span></td>
-      <th scope="row">${record ? `Record ${record}` : line ? `Line ${line}` : 'The file'}</th><td class="note" colspan="2"><${Prose} text=${message} /></td>
+      <th scope="row">${line ? `Line ${line}` : record ? `Entry ${record}` : 'The file'}</th><td class="note" colspan="2"><${Prose} text=${message} /></td>
     </tr>`)}
   ${further(total - shown.length, 'more such line')}`;
 

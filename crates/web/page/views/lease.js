@@ -74,8 +74,8 @@ function NameDevice({ lease }) {
   async function onSubmit() {
     if (!name) throw invalid('hostname', 'enter a name, such as plug.lan');
     const { reservation } = await save(`${name} saved`, url`/leases/${name}/keep?ip_address=${lease.ip_address}`, { method: 'POST' });
+    form.close();
     if (reservation) showReservation(name, reservation);
-    else form.close();
   }
   return html`
     <${Dialog} title="Name the device at ${lease.ip_address}" action=${may('admin') ? 'Name and reserve' : 'Save'} form=${form} onSubmit=${onSubmit}>

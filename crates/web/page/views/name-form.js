@@ -1,14 +1,17 @@
 // The forms for a new name, and the fields that One name and Failover share with them.
 
 import { useState } from 'preact/hooks';
-import { ApiError, call, url } from '../api.js';
+import { send, url } from '../api.js';
+import { failoverLink, failoverNames } from '../cluster.js';
 import { grouped, homeOf, isFixed, letters, listed, seconds, words } from '../format.js';
 import { Dialog, Field, invalid, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { bits, storedName } from '../query.js';
+import { withDryRun } from '../sending.js';
 import { may } from '../state.js';
 import { save } from '../toast.js';
-import { html, Notice, Prose, Segments, useRested } from '../ui.js';
+import { html, Notice, Segments, useRested } from '../ui.js';
+import { addressesIn, BOTH_ADDRESSES, isIpv6, saveEdits } from './device.js';
 
 /** @import { Form } from '../forms.js' */
 /** @import { DnsRecord, FailoverName, Host, WeakenedList } from '../types.js' */
@@ -17,48 +20,53 @@ import { html, Notice, Prose, Segments, useRested } from '../ui.js';
 /** A record in the form that it has in differences. @param {DnsRecord} record @returns {Host} */
 export const asHost = (record) => ({ ...record, data: record.notation ?? record.data, notation: undefined, hostname: record.name, ip_address: '', aliases: [] });
 
-/** @param {Host} host */
-export const pathOf = (host) => (host.type ? url`/records/${host.id}` : url`/hosts/${host.id}`);
-
-/** @param {{ type?: string, name?: string, failover?: FailoverName }} props `failover`: edit this name */
-export function NewName({ type: firstType = 'Address', name = '', failover }) {
+/** @param {{ type?: string, name?: string, edited?: FailoverName }} props `edited`: the failover list to change */
+export function NewName({ type: firstType = 'Address', name = '', edited }) {
   const [type, setType] = useState(firstType);
-  const [replaced, setReplaced] = useState(/** @type {Host | null | undefined} */ (undefined));
+  const failover = edited && failoverNames().find((list) => list.name === edited.name && list.site === edited.site);
   const form = useForm(
-    { hostname: name, ip_address: '', mac: '', data: '', other: 'MX', port: '', priority: '0', weight: '0', tags: '', comment: '', aliases: '', ttl: '', expires: '', ...failoverValues(failover) },
+    { hostname: name, ip_address: '', mac: '', data: '', other: 'MX', port: '', priority: '0', weight: '0', tags: '', comment: '', aliases: '', ttl: '', expires: '', ...failoverValues(failover ?? edited) },
     { ...PLACES, data: type === 'Address' ? 'ip_address' : 'data' },
+    { edits: edited && name },
   );
   const { values } = form;
   const hostname = values.hostname.trim();
   const isWildcard = hostname.startsWith('*.');
   const rivals = useRivals(type === 'Address' ? hostname : '', values.ip_address);
-  const target = rivals.find((host) => host.id === replaced?.id);
+  // The choice holds only for the addresses that the user has seen.
+  const [replaced, setReplaced] = useState('');
+  const rivalsKey = rivals.map((host) => `${host.id} ${host.ip_address}`).join();
+  const isReplacing = rivals.length > 0 && replaced === rivalsKey;
+  const canReplace = new Set(rivals.map((host) => isIpv6(host.ip_address))).size === rivals.length;
   const fixed = rivals.find(isFixed);
-  // The question about other sites holds only for the values for which it was asked.
-  const [asked, setAsked] = useState({ typed: '', losses: /** @type {string[]} */ ([]) });
-  const losses = type === 'Failover' && asked.typed === JSON.stringify(values) ? asked.losses : [];
 
   async function onSubmit() {
     if (!hostname) throw invalid('hostname', 'enter a name, such as nas.lan');
-    const [text, ip_address] = [`${hostname} saved`, values.ip_address.trim()];
-    if (type === 'Address' && !ip_address) throw invalid('ip_address', 'enter an address, such as 192.168.1.20');
+    const text = `${hostname} saved`;
     const notes = { tags: some(words(values.tags)), comment: some(values.comment.trim()), ttl: time(values, 'ttl') };
     if (type === 'Failover') {
-      const [path, body] = [url`/failover/${hostname}`, failoverBody(values)];
-      const found = losses.length ? [] : await previewLosses(path, body);
-      if (found.length) {
-        setAsked({ typed: JSON.stringify(values), losses: found });
-        return;
-      }
-      await save(text, path, { method: 'PUT', body });
+      const path = url`/failover/${hostname}`;
+      const body = failoverBody(values);
+      const preview = async () => (await send(`${path}/preview`, { method: 'POST', body })).data.lists?.map(loss) ?? [];
+      await save(text, path, { method: 'PUT', body, version: failover?.version, isNew: !edited, preview });
+      if (!edited && location.hash.startsWith('#/failover')) history.replaceState(null, '', failoverLink({ name: storedName(hostname), site: body.site }));
     } else if (type !== 'Address' || isWildcard) {
-      const kind = type === 'Address' ? (ip_address.includes(':') ? 'AAAA' : 'A') : type === 'Other' ? values.other : type;
+      const [address, second] = type === 'Address' ? addressesIn(values.ip_address) : [];
+      if (second) throw invalid('ip_address', 'add the two addresses of a wildcard one after the other');
+      const kind = address ? (isIpv6(address) ? 'AAAA' : 'A') : type === 'Other' ? values.other : type;
       const numbers = type === 'SRV' ? ['priority', 'weight', 'port'].map((field) => `${short(values, field)} `).join('') : '';
-      await save(text, '/records', { method: 'POST', body: { name: hostname, type: kind, data: type === 'Address' ? ip_address : numbers + values.data.trim(), ...notes } });
+      await save(text, '/records', withDryRun('/records', { name: hostname, type: kind, data: address ?? numbers + values.data.trim(), ...notes }));
     } else {
-      const body = { ip_address, mac: some(values.mac.trim()), aliases: some(words(values.aliases)), site: some(values.site.trim()), expires_in_seconds: time(values, 'expires'), ...notes };
-      if (target) await save(text, pathOf(target), { method: 'PATCH', body, version: replaced?.version });
-      else await save(text, '/hosts', { method: 'POST', body: { hostname, ...body } });
+      const fields = { aliases: some(words(values.aliases)), site: some(values.site.trim()), expires_in_seconds: time(values, 'expires'), ...notes };
+      const addresses = addressesIn(values.ip_address);
+      await saveEdits(text, addresses.map((ip_address) => {
+        // Only an IPv4 address can be reserved.
+        const own = { ...fields, ip_address, mac: addresses.length > 1 && isIpv6(ip_address) ? undefined : some(values.mac.trim()) };
+        const old = isReplacing && rivals.find((host) => isIpv6(host.ip_address) === isIpv6(ip_address));
+        if (!old) return { add: { hostname, ...own } };
+        const [aliases, tags] = /** @type {const} */ (['aliases', 'tags']).map((list) => own[list] && [...new Set([...old[list], ...own[list]])]);
+        return { update: { ...own, id: old.id, version: old.version, aliases, tags } };
+      }));
     }
     form.close();
   }
@@ -69,19 +77,18 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
   const disabled = failover?.candidates.filter((it) => it.standing === 'disabled' && typed.includes(bits(it.address))).map((it) => it.address) ?? [];
   const isHost = type === 'Address' && !isWildcard;
   return html`
-    <${Dialog} sheet title=${failover ? `Edit ${name}` : 'New name'} action=${losses.length ? 'Save all the same' : undefined} form=${form} onSubmit=${onSubmit}>
-      ${!failover && html`<${Segments} label="Type" options=${types.map((it) => [it, it])} value=${type} disabled=${form.isLocked} onChange=${(it) => (setType(it), form.setError(undefined))} />`}
+    <${Dialog} sheet title=${edited ? `Edit ${name}` : 'New name'} gone=${edited && !failover && `The failover of ${name}`} form=${form} onSubmit=${onSubmit}>
+      ${!edited && html`<${Segments} label="Type" options=${types.map((it) => [it, it])} value=${type} disabled=${form.isLocked} onChange=${(it) => (setType(it), form.setError(undefined))} />`}
       ${type === 'Other' && html`<${Field} form=${form} name="other" label="Record type" options=${Object.keys(OTHER_TYPES).map((it) => [it, it])} />`}
-      <${Field} form=${form} name="hostname" label="Name" placeholder=${EXAMPLES[type] ?? nameExample} readonly=${Boolean(failover)} />
-      ${type === 'Address' && html`<${Field} form=${form} name="ip_address" label="Address" mono placeholder="192.168.1.20" />`}
+      <${Field} form=${form} name="hostname" label="Name" placeholder=${EXAMPLES[type] ?? nameExample} readonly=${Boolean(edited)} />
+      ${type === 'Address' && html`<${Field} form=${form} name="ip_address" label="Address" mono placeholder="192.168.1.20" help=${isHost && BOTH_ADDRESSES} />`}
       ${isHost && may('admin') && html`<${MacField} form=${form} />`}
-      ${!failover && { Address: values.ip_address, Failover: values.primary, CNAME: values.data }[type] && html`<${NameAdvice} form=${form} />`}
+      ${!edited && { Address: values.ip_address, Failover: values.primary, CNAME: values.data }[type] && html`<${NameAdvice} form=${form} />`}
       ${rivals.length > 0 && html`
-        <${SecondAddress} name=${hostname} rivals=${rivals} isReplaced=${Boolean(target)}>
-          ${fixed ? html`<p>It lives in ${homeOf(fixed)}: <a class="inline" href="#/host/${fixed.id}" onClick=${form.close}>edit it there</a>.</p>` : html`
+        <${SecondAddress} name=${hostname} rivals=${rivals} isReplaced=${isReplacing}>
+          ${fixed ? html`<p>It lives in ${homeOf(fixed)}: <a class="inline" href="#/host/${fixed.id}" onClick=${form.close}>edit it there</a>.</p>` : canReplace && html`
             <div class="actions">
-              ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} disabled=${form.isLocked} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
-              <button type="button" class="small" aria-pressed=${replaced === null} disabled=${form.isLocked} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
+              <button type="button" class="small" aria-pressed=${isReplacing} disabled=${form.isLocked} onClick=${() => setReplaced(isReplacing ? '' : rivalsKey)}>Replace ${rivals.length === 1 ? 'it' : 'them'}</button>
             </div>`}
         <//>`}
       ${disabled.length > 0 && html`
@@ -91,21 +98,8 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
       ${['CNAME', 'SRV'].includes(type) && html`<${Field} form=${form} name="data" label="Target" placeholder="nas.lan" />`}
       ${type === 'SRV' && html`<div class="pair">${['Port', 'Priority', 'Weight'].map((label) => html`
         <${Field} form=${form} name=${label.toLowerCase()} label=${label} inputmode="numeric" mono />`)}</div>`}
-      ${type === 'Failover' ? html`<${FailoverFields} form=${form} isNew=${!failover} />` : html`<${NoteFields} form=${form} /><${RareFields} form=${form} isHost=${isHost} />`}
-      ${losses.length > 0 && html`
-        <${Notice} role="alert" title="This weakens the list of another site">${losses.map((text) => html`<p><${Prose} text=${text} /></p>`)}<//>`}
+      ${type === 'Failover' ? html`<${FailoverFields} form=${form} isNew=${!edited} />` : html`<${NoteFields} form=${form} /><${RareFields} form=${form} isHost=${isHost} />`}
     <//>`;
-}
-
-/** What the lists of other sites would lose. Without an answer, the change itself waits for the cluster, and warns. @param {string} path @param {object} body @returns {Promise<string[]>} */
-async function previewLosses(path, body) {
-  try {
-    const { lists } = (await call(`${path}/preview`, { method: 'POST', body })).data;
-    return lists?.map(loss) ?? [];
-  } catch (error) {
-    if (error instanceof ApiError && (error.status === 0 || error.status >= 500)) return [];
-    throw error;
-  }
 }
 
 /** @param {WeakenedList} list */
@@ -154,20 +148,23 @@ export function NameAdvice({ form }) {
     <//>`;
 }
 
-/** The other hosts that give this name an address of the same family. @param {string} name @param {string} address @param {string} [ownId] */
-export function useRivals(name, address, ownId) {
+/** The other hosts that give this name another address of a typed IP version. @param {string} name @param {string} addresses @param {Host[]} [own] */
+export function useRivals(name, addresses, own = []) {
   const wanted = storedName(useRested(name)).replace(/\.$/, '');
   /** @type {Host[]} */
-  const found = useRead(/^[\w.-]{1,200}$/.test(wanted) && local(url`/hosts?limit=200&query=name:${wanted}.`)).data ?? [];
-  const typed = bits(address.trim());
-  const named = found.filter((host) => host.id !== ownId && !host.disabled && [host.hostname, ...host.aliases].includes(wanted));
-  return named.filter((host) => bits(host.ip_address)?.length === typed?.length && bits(host.ip_address) !== typed);
+  const found = useRead(NAME.test(wanted) && local(url`/hosts?name=${wanted}`)).data ?? [];
+  const typed = words(addresses).map(bits);
+  const others = found.filter((host) => !host.disabled && own.every(({ id }) => id !== host.id));
+  return others.filter((host) => typed.some((address) => address?.length === bits(host.ip_address)?.length) && !typed.includes(bits(host.ip_address)));
 }
+
+/** The node refuses the lookup of an invalid name. */
+const NAME = /^(?=.{1,253}$)(?![\d.]+$)(?!.*(^|\.)-|.*-(\.|$))[a-z\d-]{1,63}(\.[a-z\d-]{1,63})*$/;
 
 /** @param {Parent & { name: string, rivals: Host[], isReplaced?: boolean }} props */
 export const SecondAddress = ({ name, rivals, isReplaced, children }) => html`
   <${Notice} role="status" title="${name} already has ${listed(rivals.slice(0, 4).map((host) => host.ip_address))}">
-    <p>${isReplaced ? `Saving changes the address of ${letters(rivals[0])}.` : `Clients would get ${rivals.length === 1 ? 'both' : 'all these'} addresses.`}</p>${children}
+    <p>${isReplaced ? `Saving changes the address of ${letters(rivals[0])}, and keeps its aliases and tags.` : `Clients would get ${rivals.length === 1 ? 'both' : 'all these'} addresses.`}</p>${children}
   <//>`;
 
 /** @param {{ form: Form, isNew: boolean }} props */
@@ -238,11 +235,13 @@ const short = (values, field) => whole(values, field, 65_535);
 export function time(values, field) {
   const text = values[field].trim();
   if (text && seconds(text) === undefined) throw invalid(field, `\`${text}\` is not a duration such as 90s, 5m, 2h or 7d`);
+  // A TTL is usually written in seconds.
+  if (field !== 'ttl' && /\d$/.test(text)) throw invalid(field, `add a unit, as in ${text}m, ${text}h or ${text}d`);
   return text ? seconds(text) : undefined;
 }
 
 export const PLACES = {
-  name: 'hostname', addresses: 'primary', expires_in_seconds: 'expires', DUPLICATE: 'hostname', CNAME_CONFLICT: 'hostname',
+  name: 'hostname', addresses: 'primary', expires_in_seconds: 'expires', DUPLICATE: 'hostname', FAILOVER_EXISTS: 'hostname', CNAME_CONFLICT: 'hostname',
   OTHER_ADDRESS: 'primary', INVALID_TARGET: 'primary', CLOCK_NOT_SET: 'expires', EXPIRY_WITH_POLICY: 'expires',
   MAC_CONFLICT: 'mac', MAC_NOT_POSSIBLE: 'mac',
 };

@@ -1,29 +1,37 @@
 // Names: hosts, leases, failover names and records in one table. Only the rows in the window are rendered.
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { API, ApiError, withQuery } from '../api.js';
+import { ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { ago, amount, amountOf, count, grouped, homeOf, isFixed, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
-import { Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
+import { ago, amount, amountOf, count, grouped, homeOf, isFixed, letters, listed, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { Confirm, Conflict, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery, widened } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
-import { attempt, save } from '../toast.js';
+import { attempt, DownloadLink } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
+import { asPair, deletion, deviceKey, saveEdits, twinKey } from './device.js';
 import { HomeLabel } from './followed.js';
 import { isUnused, leaseAsHost, LeaseRow, useLeases } from './lease.js';
-import { asHost, NewName, pathOf } from './name-form.js';
+import { asHost, NewName } from './name-form.js';
 
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Change, Host, Lease } from '../types.js' */
-/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease, isDeleted?: boolean, hasWildcard?: boolean }} Row a failover name has several hosts, and a device may have two */
-/** @typedef {{ row: Row, field: 'ip_address' | 'data' | 'comment', text: string }} Draft `row` has only the edited host, from the time when the field was opened */
+/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease, isDeleted?: boolean, hasWildcard?: boolean, isPart?: boolean }} Row a failover name has several hosts, and a device may have two; `isPart`: its name has further rows */
+/** @typedef {{ row: Row, field: 'ip_address' | 'data' | 'comment', text: string }} Draft `row` has only the edited hosts, from the time when the field was opened */
 
 /** The search and the order, which stay while another view is open. */
 let lastChoice = { text: '', kind: 'all', by: 'Name', isDescending: false };
 
+/** The loaded hosts and records by id. A dialog acts on these, and not on those from its opening. @type {Map<string, Host>} */
+let present = new Map();
+
+/** @param {Host[]} hosts */
+const asPresent = (hosts) => hosts.flatMap(({ id }) => present.get(id) ?? []);
+
 /** @param {{ path: string[] }} props the path is a text to search for */
-export default function Names({ path: [wanted] }) {
+export default function Names({ path }) {
+  const wanted = path.join('/');
   const [choice, setChoice] = useState(lastChoice);
   const choose = (/** @type {Partial<typeof choice>} */ changes) => setChoice((lastChoice = { ...choice, ...changes }));
   const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
@@ -35,21 +43,24 @@ export default function Names({ path: [wanted] }) {
     choose({ text: wanted, kind: 'all' });
   }
 
-  const first = useRead(local(`/hosts?limit=${LOADED_MAX}`), { apply: afterChange });
+  const first = useRead(local(`/hosts?limit=${LOADED_MAX}&whole_names=true`), { apply: afterChange });
   const records = useRead(local('/records'));
   const rested = useRested(text.trim());
   const isRemote = first.more && Boolean(rested) && !parseQuery(rested).problem;
-  const found = useRead(isRemote && local(withQuery('/hosts', { limit: LOADED_MAX, query: widened(rested) })), { keep: true });
+  const found = useRead(isRemote && local(withQuery('/hosts', { limit: LOADED_MAX, whole_names: true, query: widened(rested) })), { keep: true });
   const hosts = isRemote && found.data ? found : first;
   const leases = useLeases();
-  const stored = useMemo(() => rowsOf([...(hosts.data ?? []), ...(records.data ?? []).map(asHost)]), [hosts.data, records.data]);
+  const stored = useMemo(() => paired(rowsOf([...(hosts.data ?? []), ...(records.data ?? []).map(asHost)])), [hosts.data, records.data]);
+  present = useMemo(() => new Map(hostsOf(stored).map((host) => [host.id, host])), [stored]);
   const all = useMemo(() => sorted([...stored, ...leaseRows(leases, stored)], by, isDescending), [stored, leases, by, isDescending]);
   const { problem } = parseQuery(text);
   const equal = useMemo(() => search(all, text), [all, text]);
   const matching = useMemo(() => (equal.length || widened(text) === text ? equal : search(all, widened(text))), [all, equal, text]);
-  const rows = useMemo(() => withWildcards(paired(matching.filter((row) => isOfKind(row, kind)))), [matching, kind]);
+  const rows = useMemo(() => withWildcards(matching.filter((row) => isOfKind(row, kind))), [matching, kind]);
   const selection = picked.size ? rows.filter((row) => picked.has(row.key)) : [];
-  const drafted = draft && stored.flatMap((row) => row.hosts).find((host) => host.id === draft.row.key);
+  // A tick ends when its row leaves the list.
+  if (selection.length < picked.size) setPicked(new Set(selection.map((row) => row.key)));
+  const drafted = draft && present.get(draft.row.key);
   const edited = draft && { ...draft.row, host: drafted ?? draft.row.host, isDeleted: !drafted && !first.more };
 
   const isSearching = first.more && (text.trim() !== rested || found.loading);
@@ -63,7 +74,7 @@ export default function Names({ path: [wanted] }) {
     return [key, html`${label} <b>${grouped(key === 'failover' ? used.length : hostsOf(used).length)}${unused}</b>`];
   });
   const error = first.error ?? found.error ?? records.error;
-  const exports = EXPORTS.map(([format, label]) => html`<a class="button" href=${API + local(`/export?format=${format}`)} download><${Icon} name="down" />${label}</a>`);
+  const exports = EXPORTS.map(([format, label]) => html`<${DownloadLink} path=${local(`/export?format=${format}`)}><${Icon} name="down" />${label}<//>`);
   const importing = may('editor') && html`<a class="button" href="#/import"><${Icon} name="up" />Import</a>`;
   const add = () => openDialog(html`<${NewName} />`);
 
@@ -143,35 +154,25 @@ function leaseRows(leases, stored) {
   });
 }
 
-/**
- * Joins the rows of a name that has one IPv4 and one IPv6 host. This follows the search, so that a selection has only
- * hosts that match. @param {Row[]} rows @returns {Row[]}
- */
+/** Joins the rows of a name that has one IPv4 and one IPv6 host. @param {Row[]} rows @returns {Row[]} */
 function paired(rows) {
-  const device = (/** @type {Row} */ { key, kind, host }) => (kind === 'hosts' ? `${kind} ${host.hostname} ${host.policy_site ?? ''} ${host.disabled}` : key);
-  /** @type {Map<string, Row[]>} */
-  const devices = new Map();
-  for (const row of rows) if (!devices.get(device(row))?.push(row)) devices.set(device(row), [row]);
-  return rows.flatMap((row) => {
-    const all = devices.get(device(row)) ?? [];
-    const [four, six] = [false, true].map((isSix) => all.length === 2 && all.find((it) => it.host.ip_address.includes(':') === isSix));
-    if (!four || !six) return row;
-    return row === all[0] ? { ...four, hosts: [four.host, six.host], changed: four.changed > six.changed ? four.changed : six.changed } : [];
+  const devices = Map.groupBy(rows, (row) => (row.kind === 'hosts' ? deviceKey(row.host) : row.key));
+  const joined = [...devices.values()].flatMap((parts) => {
+    const hosts = asPair(parts.map((row) => row.host));
+    return hosts ? { ...parts[0], key: hosts[0].id, host: hosts[0], hosts, changed: parts.map((row) => row.changed).sort()[1] } : parts;
   });
+  const names = Map.groupBy(joined, (row) => row.host.hostname);
+  return joined.map((row) => (names.get(row.host.hostname)?.length === 1 ? row : { ...row, isPart: true }));
 }
 
-/**
- * Shows a followed wildcard in the row of the host that has its name and address. They are one entry of their resolver, and
- * an edit changes both. @param {Row[]} rows @returns {Row[]}
- */
+/** Shows a wildcard in the row of the host that has its name and address, because an edit changes both. @param {Row[]} rows @returns {Row[]} */
 function withWildcards(rows) {
-  const entryOf = (/** @type {Host} */ host) => `${homeOf(host)} ${host.hostname.replace(/^\*\./, '')} ${answer(host)}`;
-  const followed = rows.flatMap((row) => row.hosts.filter(homeOf));
-  const wildcards = new Set(followed.filter((host) => host.hostname.startsWith('*.')).map(entryOf));
-  const shared = new Set(followed.filter((host) => !host.type).map(entryOf).filter((entry) => wildcards.has(entry)));
+  const all = rows.filter((row) => !row.lease).flatMap((row) => row.hosts);
+  const wildcards = new Set(all.filter((host) => host.hostname.startsWith('*.')).map(twinKey));
+  const shared = new Set(wildcards.size ? all.filter((host) => !host.type).map(twinKey).filter((key) => wildcards.has(key)) : []);
   if (!shared.size) return rows;
   return rows.flatMap((row) => {
-    if (!row.hosts.some((host) => shared.has(entryOf(host)))) return row;
+    if (row.lease || !row.hosts.some((host) => shared.has(twinKey(host)))) return row;
     return row.host.type ? [] : { ...row, hasWildcard: true };
   });
 }
@@ -312,7 +313,8 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
 
   /** A value that a click turns into a field. @param {Host} it @param {Draft['field']} field @param {ComponentChildren} content */
   function editable(it, field, content) {
-    const single = { ...row, key: it.id, host: it, hosts: [it] };
+    // The row shows an equal comment once.
+    const single = { ...row, key: it.id, host: it, hosts: field === 'comment' ? own.filter((other) => other.comment === it.comment) : [it] };
     if (isOpen(it, field)) return html`<${Cell} key=${it.id} draft=${draft} row=${single} setDraft=${setDraft} />`;
     if (!may('editor') || isFailover || isFixed(it) || obstacle()) return content;
     return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ row: single, field, text: it[field] ?? '' })}>${content}</button>`;
@@ -343,14 +345,14 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
       <td class="end">${may('editor') && html`
         <${Menu} label="Actions for ${name}">
           ${own.every(isFixed) ? html`<a class="button" href=${href}><${Icon} name="pen" />Where to edit…</a>` : html`
-            ${own.map((it) => html`<a class="button" href=${it === host ? href : `#/host/${it.id}`}><${Icon} name="pen" />Edit${own.length > 1 && (it === host ? ' IPv4' : ' IPv6')}</a>`)}<${Changes} rows=${[row]} />`}
+            <a class="button" href=${href}><${Icon} name="pen" />Edit</a><${Changes} rows=${[row]} />`}
         <//>`}</td>
     </tr>`;
 }
 
 /** One field, edited in the table. @param {{ draft: Draft, row: Row, setDraft: (draft?: Draft) => void }} props */
 function Cell({ draft, row: { host: current, isDeleted }, setDraft }) {
-  const { row: { host }, field, text } = draft;
+  const { row: { host, hosts }, field, text } = draft;
   const form = useForm({});
   const input = useRef(/** @type {HTMLInputElement | null} */ (null));
   useLayoutEffect(() => {
@@ -364,52 +366,63 @@ function Cell({ draft, row: { host: current, isDeleted }, setDraft }) {
     if (input.current.form?.matches(':focus-within')) input.current.closest('tr')?.querySelector('a')?.focus();
   }
   const cancel = () => (form.cancel(), end());
-  const isOvertaken = form.error?.status === 412;
+  useLayoutEffect(() => void (form.isDone && end()));
+
+  // A change of another field is no conflict. After the refusal, the user has seen the other value.
+  const isRefused = form.error?.status === 412;
+  const hasConflict = current[field] !== host[field] && current[field] !== text.trim() && !form.busy;
+  const keepMine = () => (draft.row.host = current);
   const onSubmit = form.submit(async () => {
-    // A change of another field is no conflict. After the warning, the user has seen the other value.
-    const base = isOvertaken || current[field] === host[field] ? current : host;
-    await save(`${letters(host)} saved`, pathOf(host), { method: 'PATCH', body: { [field]: text.trim() }, version: base.version });
+    if (current[field] !== draft.row.host[field] && !isRefused) throw new ApiError(412, { message: 'somebody else has changed this meanwhile' });
+    await saveEdits(`${letters(host)} saved`, asPresent(hosts).map(({ id, version }) => ({ update: { id, version, [field]: text.trim() } })));
     end();
   }, `Saving ${letters(host)}`);
-  const deletion = isDeleted && new ApiError(404, { message: `${letters(host)} was deleted meanwhile`, hint: 'History shows by whom, and can undo that' });
-  const error = deletion || (isOvertaken ? new ApiError(412, { message: `it was changed to \`${current[field] ?? ''}\` meanwhile`, hint: 'Save again to replace that' }) : form.error);
+  const label = { comment: 'Comment', data: 'Data', ip_address: 'Address' }[field];
+  const error = isDeleted ? new ApiError(404, { message: `${letters(host)} was deleted meanwhile`, hint: 'History shows by whom, and can undo that' }) : !(hasConflict && isRefused) && form.error;
   return html`
     <form class="cell" onSubmit=${onSubmit} onKeyDown=${(event) => event.key === 'Escape' && cancel()}>
       <div class="actions">
-        <input ref=${input} class=${field === 'comment' ? '' : 'mono'} aria-label=${{ comment: 'Comment', data: 'Data', ip_address: 'Address' }[field]} value=${text} readonly=${form.busy} autocapitalize="none" spellcheck=${false}
-          aria-invalid=${Boolean(error)} aria-describedby=${error && 'cell-error'} onInput=${(event) => setDraft({ ...draft, text: event.currentTarget.value })} />
+        <input ref=${input} class=${field === 'comment' ? '' : 'mono'} aria-label=${label} value=${text} readonly=${form.busy} autocapitalize="none" spellcheck=${false}
+          aria-invalid=${Boolean(error)} aria-describedby=${error ? 'cell-error' : undefined} onInput=${(event) => setDraft({ ...draft, text: event.currentTarget.value })} />
         <${Action} type="submit" class="primary small" disabled=${isDeleted}>Save<//>
         <button type="button" class="icon" aria-label="Cancel" onClick=${cancel}><${Icon} name="x" /></button>
       </div>
+      ${hasConflict && html`<${Conflict} name=${letters(host)} rows=${[[field, current[field] ?? '', text]]} labels=${new Map([[field, label]])} isRefused=${isRefused} onMine=${keepMine} onTheirs=${end} />`}
       ${form.busy && html`<${Waiting} />`}${error && html`<${FieldError} id="cell-error" error=${error} />`}
     </form>`;
 }
 
+/** The name of a row, with its answers if that name has further rows. @param {Row} row */
+const titleOf = ({ host, hosts, isPart }) => (isPart ? `${letters(host)} (${hosts.map(answer).join(', ')})` : letters(host));
+
 /** The changes for one row or for a selection. Each is one change of the cluster. @param {{ rows: Row[] }} props */
 function Changes({ rows }) {
   const hosts = hostsOf(rows);
-  const what = rows.length === 1 ? letters(rows[0].host) : amountOf(hosts);
+  const what = rows.length === 1 ? titleOf(rows[0]) : amountOf(hosts);
   const turn = (/** @type {boolean} */ disabled) => () =>
     attempt(() => edit(`${what} ${disabled ? 'disabled' : 'enabled'}`, hosts.filter((it) => it.disabled !== disabled).map(({ id }) => ({ update: { id, disabled } }))));
-  const remove = () => edit(`${what} deleted`, hosts.map(({ id, version }) => ({ delete: { id, version } })));
-  const ask = () => openDialog(html`<${Confirm} title="Delete ${what}?" action="Delete ${what}" run=${remove}>No node will answer them any more.<//>`);
+  const remove = () => edit(`${what} deleted`, asPresent(hosts).map(deletion));
+  const names = [...rows.slice(0, NAMED_MAX).map(titleOf), ...(rows.length > NAMED_MAX ? [`${rows.length - NAMED_MAX} more`] : [])];
+  const gone = () => !asPresent(hosts).length && 'The selection';
+  const ask = () => openDialog(html`<${Confirm} title="Delete ${what}?" action="Delete ${what}" run=${remove} gone=${gone}>No node will answer ${listed(names)} any more.<//>`);
   return html`
     <${Action} icon="tag" onClick=${() => openDialog(html`<${Tags} hosts=${hosts} what=${what} />`)}>Tag<//>
     ${hosts.some((it) => it.disabled) && html`<${Action} icon="ok" onClick=${turn(false)}>Enable<//>`}
     ${hosts.some((it) => !it.disabled) && html`<${Action} icon="pause" onClick=${turn(true)}>Disable<//>`}
-    <${Action} icon="trash" onClick=${rows.length > UNASKED_MAX ? ask : () => attempt(remove)}>Delete<//>`;
+    <${Action} icon="trash" disabled=${!may('admin') && hosts.some((host) => host.mac)} onClick=${rows.length > UNASKED_MAX ? ask : () => attempt(remove)}>Delete<//>`;
 }
 
 /** @param {string} text @param {object[]} edits */
 async function edit(text, edits) {
   if (edits.length > EDITS_MAX) throw new ApiError(413, { message: 'the selection is too large for one change', hint: `choose at most ${count(EDITS_MAX, 'host')} and records` });
-  await save(text, '/edits', { method: 'POST', body: { edits } });
+  await saveEdits(text, edits);
 }
 
 /** @param {{ hosts: Host[], what: string }} props */
-function Tags({ hosts, what }) {
+function Tags({ hosts: chosen, what }) {
+  const hosts = asPresent(chosen);
   const form = useForm({ tags: '', removed: '' });
-  const present = [...new Set(hosts.flatMap(userTags))];
+  const inUse = [...new Set(hosts.flatMap(userTags))];
   async function onSubmit() {
     const [added, removed] = [words(form.values.tags), words(form.values.removed)];
     const tagged = (/** @type {Host} */ host) => [...new Set([...host.tags, ...added])].filter((tag) => !removed.includes(tag));
@@ -419,14 +432,15 @@ function Tags({ hosts, what }) {
     form.close();
   }
   return html`
-    <${Dialog} title="Tag ${what}" form=${form} onSubmit=${onSubmit}>
+    <${Dialog} title="Tag ${what}" gone=${!hosts.length && what} form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="tags" label="Add tags" placeholder="media, upstairs" />
-      ${present.length > 0 && html`<${Field} form=${form} name="removed" label="Remove tags" optional help="In use: ${present.slice(0, 20).join(', ')}" />`}
+      ${inUse.length > 0 && html`<${Field} form=${form} name="removed" label="Remove tags" optional help="In use: ${inUse.slice(0, 20).join(', ')}" />`}
     <//>`;
 }
 
 const LOADED_MAX = 2000;
 const EDITS_MAX = 1000;
+const NAMED_MAX = 30;
 /** A longer answer gets smaller letters, so that any IPv6 address fits its column. */
 const ANSWER_LETTERS_MAX = 32;
 const MARGIN_ROWS = 6;

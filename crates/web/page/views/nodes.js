@@ -1,12 +1,13 @@
 // Nodes: the problems, the facts of each node, and its members' coming and going. The picture is in picture.js.
 
 import { useEffect, useState } from 'preact/hooks';
-import { ApiError, changeOnce, url, withQuery } from '../api.js';
+import { ApiError, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader } from '../cluster.js';
 import { ago, capital, count, elapsed, grouped, listed, remaining } from '../format.js';
 import { Check, Dialog, invalid, openDialog, useForm } from '../forms.js';
+import { noteDeparture } from '../live.js';
 import { may, outage, pausedPair, showsVotes, state } from '../state.js';
-import { attempt, say } from '../toast.js';
+import { attempt, save } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
 import { Invitations, Invite } from './invitations.js';
 import { Picture } from './picture.js';
@@ -106,7 +107,7 @@ function facts(node, hasLeases) {
   const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
   const leased = leases && (leases.problem ? html`<${State} tone="warn">Failed<//>` : leases.own ? `${grouped(leases.own)} from ${listed(leases.sources.map((it) => SOURCES[it] ?? it)) || 'before its restart'}` : 'None');
   const since = state.status?.leader_since;
-  const standing = role === 'learner' ? 'No vote' : capital(role) + (role === 'leader' && since ? ` for ${elapsed(since)}` : '');
+  const standing = !node.has_vote ? 'No vote' : capital(role) + (role === 'leader' && since ? ` for ${elapsed(since)}` : '');
   const cells = [
     ...(showsVotes() ? [standing] : []),
     progress(node),
@@ -162,42 +163,39 @@ function Sinks({ nodes }) {
 }
 
 /** @param {string} node */
-async function transfer(node) {
-  const answer = await changeOnce('/cluster/leader', { method: 'PUT', body: { node } });
-  say([`${answer.leader.name} is the leader`, ...(answer.warnings ?? [])].join('; '));
-}
+const transfer = (node) => save(`${node} is the leader`, '/cluster/leader', { method: 'PUT', body: { node }, once: true, isDone: () => leader()?.name === node });
 
 /** @param {{ name: string }} props */
 function Remove({ name }) {
   const form = useForm({ without_spare: false });
   const [wasRefused, setRefused] = useState(false);
-  const voters = state.status?.nodes.filter((node) => node.role !== 'learner') ?? [];
-  const staying = voters.filter((node) => node.name !== name);
-  const silent = staying.filter((node) => !node.reachable).map((node) => node.name);
-  // As in node/src/membership/guards.rs.
-  const spare = staying.length < voters.length ? staying.length - silent.length - (Math.floor(staying.length / 2) + 1) : Infinity;
+  const member = () => state.status?.nodes.find((node) => node.name === name);
+  const others = state.status?.nodes.filter((node) => node.has_vote && node.name !== name) ?? [];
+  const silent = others.filter((node) => !node.reachable).map((node) => node.name);
+  const spare = member()?.spare_without ?? Infinity;
+  const leavesPair = others.length === 2 && !state.status?.third_vote;
   const isLastSpare = spare >= 0 && (wasRefused || spare === 0);
   async function onSubmit() {
     if (isLastSpare && !form.values.without_spare) throw invalid('', 'nothing was removed: tick the checkbox above to confirm');
     try {
-      await changeOnce(withQuery(url`/cluster/nodes/${name}`, form.values), { method: 'DELETE' });
+      await save(`${name} removed`, withQuery(url`/cluster/nodes/${name}`, form.values), { method: 'DELETE', once: true, isDone: () => !member() });
     } catch (error) {
       // The leader may know of a silent node that this status lacks.
       if (error instanceof ApiError && error.reason === 'NO_SPARE_VOTER') setRefused(true);
       throw error;
     }
     form.close();
-    say(`${name} removed`);
+    if (name === state.me?.node) noteDeparture();
   }
   return html`
-    <${Dialog} danger title="Remove ${name}?" action="Remove" disabled=${spare < 0} form=${form} onSubmit=${onSubmit}>
+    <${Dialog} danger title="Remove ${name}?" action="Remove" disabled=${spare < 0} gone=${!member() && name} form=${form} onSubmit=${onSubmit}>
       <p>It leaves the cluster and keeps its last hosts file. To come back, it needs a new invitation.${name === state.me?.node && ' It serves this web UI.'}</p>
       ${spare < 0 && html`
         <${Notice} tone="bad" role="alert" title=${silent.length ? `Without ${name}, ${showsVotes() ? 'the cluster has no quorum' : 'no changes are possible'}` : `${name} is the only full member`}>
           <p>${silent.length ? `First start, replace or remove ${listed(silent)}, which ${silent.length > 1 ? 'do' : 'does'} not answer.` : 'Add another node first.'}</p>
         <//>`}
       ${isLastSpare && html`
-        <${Notice} title="Without ${name}, another failure stops all changes"><p>Names keep resolving. Add or replace a node first to avoid that risk.</p><//>
+        <${Notice} title="Without ${name}, another failure ${leavesPair ? 'pauses changes until an admin confirms' : 'stops all changes'}"><p>Names keep resolving. Add or replace a node first to avoid that risk.</p><//>
         <${Check} form=${form} name="without_spare" label="Remove it all the same" />`}
     <//>`;
 }

@@ -15,18 +15,16 @@ import { KINDS, RouterState } from './routers.js';
 
 /** @param {{ status: Status }} props */
 export function Picture({ status }) {
-  const { nodes, routers = [], third_vote: vote, dns: { addresses } } = status;
+  const { nodes, routers = [], third_vote: vote, votes, dns: { addresses } } = status;
   const place = (/** @type {Part} */ { edge }) => EDGES.indexOf(edge);
   const machines = nodes.map((node) => machine(node, status)).sort((a, b) => place(a) - place(b));
   const parts = [...machines, ...routers.map(router), ...(vote ? [thirdVote(vote)] : [])].sort((a, b) => Number(a.edge === 'apart') - Number(b.edge === 'apart'));
   const columns = Math.min(parts.length, 4);
-  const voters = nodes.filter((node) => node.role !== 'learner');
-  const [all, present] = [voters.length + Number(Boolean(vote)), voters.filter((node) => node.reachable).length + Number(Boolean(vote && !vote.problem && vote.state !== 'unknown'))];
   return html`
     <div class="card map">
       <dl class="figures"><div><dt>Hosts</dt><dd>${grouped((leader() ?? ownNode())?.hosts ?? 0)}</dd></div></dl>
-      ${showsVotes() && html`
-        <dl class="figures right"><div><dt>Votes</dt><dd>${present} <small>of ${all}, ${status.alone ? 1 : Math.floor(all / 2) + 1} needed</small></dd></div></dl>`}
+      ${showsVotes() && votes && html`
+        <dl class="figures right"><div><dt>Votes</dt><dd>${votes.present} <small>of ${votes.all}, ${votes.needed} needed</small></dd></div></dl>`}
       <div class="top"><${Devices} addresses=${addresses} /></div>
       <div class="below" style=${{ '--columns': String(columns) }}>
         <div class="edges" aria-hidden="true">${parts.slice(0, columns).map(({ edge }, index) => {

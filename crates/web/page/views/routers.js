@@ -1,10 +1,11 @@
 // The routers without a node: their states, and how one is added and removed.
 
-import { changeOnce, url } from '../api.js';
+import { url } from '../api.js';
 import { capital, count } from '../format.js';
 import { Dialog, Field, openDialog, useForm } from '../forms.js';
+import { change } from '../sending.js';
 import { may, state } from '../state.js';
-import { attempt, say } from '../toast.js';
+import { attempt, save } from '../toast.js';
 import { Action, Card, html, Menu, Notice, Prose, State, Table } from '../ui.js';
 import { Copy, Secret } from './secret.js';
 
@@ -27,7 +28,7 @@ function facts(router) {
   const ask = () => openDialog(html`<${Removal} name=${name} />`);
   const menu = may('admin') && html`
     <${Menu} label="Actions for ${name}">
-      <${Action} needs="admin" icon="info" onClick=${() => attempt(() => add({ address, kind, site: site ?? '' }))}>${COPIES.includes(kind) ? 'Repair' : 'Show the settings'}<//>
+      <${Action} needs="admin" icon="info" onClick=${() => attempt(() => add({ address, kind, site: site ?? '' }).then(openDialog))}>${COPIES.includes(kind) ? 'Repair' : 'Show the settings'}<//>
       <${Action} needs="admin" icon="trash" onClick=${ask}>Remove<//>
     <//>`;
   const dns = html`<div><${RouterState} router=${router} />${remark && html`<p><small><${Prose} text=${remark} /></small></p>`}</div>`;
@@ -45,7 +46,7 @@ function NewRouter() {
   const onSubmit = () => add({
     kind, address: address.trim(), name: name.trim() || undefined, site: site.trim() || undefined,
     domains: isCopy ? [] : domains.split(/[\s,]+/).filter(Boolean),
-  });
+  }).then((result) => (form.close(), openDialog(result)));
   return html`
     <${Dialog} title="Add router" action=${isCopy ? 'Show the command' : isStored ? 'Add and show the settings' : 'Show the setting'} form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="kind" label="Kind" options=${Object.entries(KINDS)} />
@@ -57,33 +58,32 @@ function NewRouter() {
     <//>`;
 }
 
-/** Stores a router and shows its settings, or shows the command for one that needs SSH. @param {{ address: string, kind: string, name?: string, site?: string, domains?: string[] }} body */
+/** Stores a router, and returns the dialog with its settings, or with the command for one that needs SSH. @param {{ address: string, kind: string, name?: string, site?: string, domains?: string[] }} body */
 async function add(body) {
   const { address, kind, name, site } = body;
-  if (!COPIES.includes(kind)) return showSteps(`Settings for ${KINDS[kind] ?? kind}`, await changeOnce('/routers', { method: 'POST', body }));
+  if (!COPIES.includes(kind)) return stepsDialog(`Settings for ${KINDS[kind] ?? kind}`, await change('Router added', '/routers', { method: 'POST', body, once: true, ifLost: 'its menu shows the settings' }));
   const words = ['router-hosts', 'router', 'add', address || 'ADDRESS', '--kind', kind, ...(name ? ['--name', name] : []), ...(site ? ['--site', site] : [])];
   const command = words.map((word) => (/^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
-  openDialog(html`<${Secret} title="Command for ${KINDS[kind]}" text=${command}>Run this on a machine of the cluster, as root. It logs in to the router once with SSH, and asks for its password.<//>`);
+  return html`<${Secret} title="Command for ${KINDS[kind]}" text=${command}>Run this on a machine of the cluster, as root. It logs in to the router once with SSH, and asks for its password.<//>`;
 }
 
 /** @param {{ name: string }} props */
 function Removal({ name }) {
   const form = useForm({});
   async function onSubmit() {
-    const removed = await changeOnce(url`/routers/${name}`, { method: 'DELETE' });
-    say(`${name} removed`);
-    if (removed.steps.length) showSteps(`Left to do on ${name}`, removed);
-    else form.close();
+    const removed = await save(`${name} removed`, url`/routers/${name}`, { method: 'DELETE', once: true, ifLost: 'delete the settings of router-hosts on the router, if it has any' });
+    form.close();
+    if (removed.steps.length) openDialog(stepsDialog(`Left to do on ${name}`, removed));
   }
-  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" form=${form} onSubmit=${onSubmit}><p>Devices that ask this router lose the names of the cluster.</p><//>`;
+  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" gone=${!state.status?.routers?.some((router) => router.name === name) && name} form=${form} onSubmit=${onSubmit}><p>Devices that ask this router lose the names of the cluster.</p><//>`;
 }
 
 /** @param {string} title @param {RouterSteps} report */
-const showSteps = (title, { steps, warnings = [] }) => openDialog(html`
+const stepsDialog = (title, { steps, warnings = [] }) => html`
   <${Dialog} title=${title}>
     ${steps.map(({ text, lines }) => html`<p><${Prose} text=${lines ? `${text}:` : text} /></p>${lines && html`<${Copy} text=${lines} />`}`)}
     ${warnings.map((text) => html`<${Notice} title=${html`<${Prose} text=${text} />`} />`)}
-  <//>`);
+  <//>`;
 
 /** @type {Record<string, string>} */
 export const KINDS = {

@@ -5,10 +5,11 @@ import { openDialog } from '../forms.js';
 import { useRead } from '../live.js';
 import { parts } from '../messages.js';
 import { may, state } from '../state.js';
-import { attempt, save } from '../toast.js';
+import { attempt } from '../toast.js';
 import { Action, Card, Head, html, Missing, Prose, State, Table } from '../ui.js';
 import { NewLogin } from './access.js';
 import { Alarms, Backups, NewDestination } from './alarms.js';
+import { saveEdits } from './device.js';
 import { Invite } from './invitations.js';
 import { Copy } from './secret.js';
 
@@ -129,7 +130,7 @@ function buttonFor(command) {
   if (!hostname) return BUTTONS.find((button) => button.command === command);
   const values = (/** @type {string} */ option) => [...options.matchAll(new RegExp(` --${option} (\\S+)`, 'g'))].map(([, value]) => value);
   const body = { hostname, ip_address, aliases: values('alias'), tags: values('tag') };
-  return { label: `Add ${hostname}`, run: () => attempt(() => save(`${hostname} saved`, '/hosts', { method: 'POST', body })) };
+  return { label: `Add ${hostname}`, run: () => attempt(() => saveEdits(`${hostname} saved`, [{ add: body }])) };
 }
 
 /** @param {{ nodes: Member[], hasRouter: boolean }} props */

@@ -2,7 +2,8 @@
 
 import { call } from '../api.js';
 import { Check, Field, invalid, Outcome, useForm } from '../forms.js';
-import { Failure, html } from '../ui.js';
+import { state } from '../state.js';
+import { Failure, html, Notice } from '../ui.js';
 
 /** @import { ApiError } from '../api.js' */
 
@@ -19,6 +20,7 @@ export default function SignIn({ error, code, name, onDone }) {
   return html`
     <form class="card" novalidate onSubmit=${onSubmit}>
       <h1>${code ? `Choose a password for ${name}` : 'Sign in'}</h1>
+      ${state.hasSessionEnded && !code && !error && html`<${Notice} role="status" title="Your session has ended" />`}
       ${error && !form.error && html`<${Failure} error=${error} />`}
       <${Field} form=${form} name="name" label="Name" autocomplete="username" readonly=${Boolean(code)} autofocus=${!code} />
       <${Field} form=${form} name="password" label="Password" type="password" autocomplete=${code ? 'new-password' : 'current-password'}
@@ -27,5 +29,6 @@ export default function SignIn({ error, code, name, onDone }) {
       <${Outcome} form=${form} />
       <button class="primary">Sign in</button>
     </form>
+    ${code && html`<p>The link works once. If you have a password already, <button class="plain inline" onClick=${onDone}>sign in with it</button>.</p>`}
     ${!code && html`<p>No account? Run <code>router-hosts web</code> on a machine of the cluster. It prints a link that signs you in.</p>`}`;
 }
