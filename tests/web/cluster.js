@@ -39,9 +39,9 @@ export async function api(method, path, body, node = env.ROUTER_HOSTS_WEB) {
 export const addHost = (hostname, ip_address, more) => api('POST', '/hosts', { hostname, ip_address, ...more });
 
 /** Gives a node a lease file of dnsmasq, with an address for each name. */
-export function writeLeases(node, devices) {
+export function writeLeases(node, devices, firstMac = 10) {
   const end = Math.floor(Date.now() / 1000) + 3600;
-  const lines = Object.entries(devices).map(([name, address], index) => `${end} 02:00:00:00:00:${10 + index} ${address} ${name} *\n`);
+  const lines = Object.entries(devices).map(([name, address], index) => `${end} 02:00:00:00:00:${firstMac + index} ${address} ${name} *\n`);
   writeFileSync(join(env.ROUTER_HOSTS_DEV, node, 'dhcp.leases'), lines.join(''));
 }
 

@@ -125,6 +125,7 @@ scenario('a waiting save closes only its own field, reports its failure, and end
 scenario('without quorum the page reads and says why it cannot save; without its node it shows old data', async ({ page, allow }) => {
   const { leader, followers: [own, other] } = await members();
   await signIn(page, 'nodes', own.name);
+  await api('PUT', '/failover/frozen.fault.lan', { addresses: [['10.6.2.1'], ['10.6.2.2']] });
   await api('POST', '/hosts?wait=published', { hostname: 'kept.fault.lan', ip_address: '10.6.0.3' });
   allow(NO_ANSWER);
   await healing(async () => {
@@ -134,6 +135,7 @@ scenario('without quorum the page reads and says why it cannot save; without its
     await link(page, 'Names').click();
     await field(page, 'Search names').fill('fault.lan');
     await row(page, 'kept.fault.lan').waitFor();
+    await sees(row(page, 'frozen.fault.lan').locator('.warn'), 'Frozen');
     assert(await button(page, 'New name').isDisabled());
     assert.match(await button(page, 'New name').getAttribute('title'), /no quorum/);
 
@@ -149,6 +151,7 @@ scenario('without quorum the page reads and says why it cannot save; without its
   await typeNewName(page, 'again.fault.lan', '10.6.0.4');
   await button(page, 'Save').click();
   await row(page, 'again.fault.lan').waitFor();
+  await api('DELETE', '/failover/frozen.fault.lan');
 });
 
 scenario('a hidden tab closes its stream, and catches up', async ({ page }) => {

@@ -7,8 +7,8 @@ import { addHost, api, cli, healing, hostsNamed, members, until, writeLeases } f
 /** The object of one form in one round: a name, and three addresses that nothing else has. */
 function subject(index, round) {
   const id = `form${index}r${round}`;
-  const [first, mine, theirs] = [1, 2, 3].map((last) => `127.${100 + round}.${index}.${last}`);
-  return { id, name: `${id}.forms.lan`, first, mine, theirs };
+  const [first, mine, theirs] = [1, 2, 3].map((last) => `10.${100 + round}.${index}.${last}`);
+  return { id, round, name: `${id}.forms.lan`, first, mine, theirs };
 }
 
 const host = async ({ name }) => (await hostsNamed(name))[0];
@@ -21,6 +21,8 @@ const addMine = (it) => addHost(it.name, it.mine, { comment: 'theirs' });
 const readdress = (it) => api('PATCH', `/hosts/${it.name}`, { ip_address: it.theirs });
 const post = (path, body) => ({ id }) => api('POST', path, { name: id, ...body });
 const search = ({ name }) => `names/${name}`;
+/** A node asks a router, so its address must not leave this machine. */
+const atLoopback = (address) => `${address.replace(/^10/, '127')}:1`;
 const HOOK = 'http://127.0.0.1:1/forms';
 
 /**
@@ -34,7 +36,7 @@ const ALL_FORMS = [
   { title: 'host', prepare: create, view: async (it) => `host/${(await host(it)).id}`, steps: (it) => [{ Address: it.mine }], theirs: readdress, kind: 'edits', isSaved: hasMyAddress },
   { title: 'cell', prepare: create, view: search, steps: (it) => [it.first, { Address: it.mine }], theirs: readdress, kind: 'edits', isSaved: hasMyAddress },
   { title: 'tags', prepare: create, view: search, steps: (it) => [(page) => act(page, it.name, 'Tag'), { 'Add tags': 'mine' }], theirs: readdress, isSaved: async (it) => (await host(it)).tags.includes('mine') },
-  { title: 'lease', prepare: (it) => writeLeases('n1', { '*': it.mine }), view: (it) => `names/${it.mine}`, steps: (it) => [`Name ${it.mine}`, { Name: it.name }], save: 'Name and reserve', isSaved: hasMyAddress },
+  { title: 'lease', prepare: (it) => writeLeases('n1', { '*': it.mine }, 90 + it.round), view: (it) => `names/${it.mine}`, steps: (it) => [`Name ${it.mine}`, { Name: it.name }], save: 'Name and reserve', isSaved: hasMyAddress },
   { title: 'new failover', view: 'failover', steps: (it) => ['New failover name', { Name: it.name, Primary: it.mine }], theirs: setFailover('theirs'), kind: 'creates', isSaved: async (it) => (await primary(it)) === it.mine },
   { title: 'failover', prepare: setFailover('first'), view: (it) => `failover/${it.name}`, steps: (it) => ['Edit', { Primary: it.mine }], theirs: setFailover('theirs'), kind: 'edits', isSaved: async (it) => (await primary(it)) === it.mine },
   { title: 'snapshot', view: 'history', steps: (it) => ['New snapshot', { Name: it.id }], theirs: create, isSaved: listed('/snapshots') },
@@ -43,7 +45,7 @@ const ALL_FORMS = [
   { title: 'role', prepare: post('/tokens', { role: 'viewer' }), view: 'access', steps: (it) => [(page) => act(page, it.id, 'Change role'), (page) => field(page, 'Role').selectOption('editor')], theirs: (it) => api('PATCH', `/tokens/${it.id}`, { role: 'admin' }), kind: 'edits', isSaved: async (it) => (await listed('/tokens')(it)).role === 'editor' },
   { title: 'invitation', view: 'nodes', steps: (it) => ['Add node', { Name: it.id }], save: 'Create the invitation', isSaved: listed('/cluster/invitations') },
   { title: 'destination', view: 'setup', steps: (it) => ['Add destination', { URL: `${HOOK}/${it.id}`, Name: it.id }], save: 'Add and test', theirs: post('/alarms/destinations', { url: HOOK }), kind: 'creates', isSaved: listed('/alarms/destinations') },
-  { title: 'router', view: 'nodes', steps: (it) => ['Add router', (page) => field(page, 'Kind').selectOption('other'), { Address: `${it.mine}:1`, Name: it.id, Domains: 'forms.lan' }], save: 'Add and show the settings', theirs: (it) => post('/routers', { address: `${it.theirs}:1`, kind: 'other', domains: ['forms.lan'] })(it), kind: 'creates', isSaved: listed('/routers') },
+  { title: 'router', view: 'nodes', steps: (it) => ['Add router', (page) => field(page, 'Kind').selectOption('other'), { Address: atLoopback(it.mine), Name: it.id, Domains: 'forms.lan' }], save: 'Add and show the settings', theirs: (it) => post('/routers', { address: atLoopback(it.theirs), kind: 'other', domains: ['forms.lan'] })(it), kind: 'creates', isSaved: listed('/routers') },
 ];
 
 /** All of them run nightly. These have one of each way to send and to conflict. */
@@ -157,7 +159,8 @@ scenario('after the return of its node, each form says that its save was not mad
     await prepareMocks(tab.page);
     await tab.page.goto(own.web_url);
     await fill(tab.page, form, tab.it);
-    // The save waits on its way to the node.
+    // The save waits on its way to the node, however long the other tabs take.
+    await tab.page.evaluate(() => void (AbortSignal.timeout = () => new AbortController().signal));
     await tab.page.route('**/api/v1/**', (route) => (!tab.held && isChange(route.request()) ? (tab.held = route) : route.fallback()));
   }
   for (const tab of tabs) {

@@ -79,6 +79,8 @@ function listen() {
 export function noteDeparture() {
   disconnect();
   update({ hasLeft: true, lostAt: heardAt });
+  // The links to the other nodes are at the top.
+  scrollTo(0, 0);
 }
 
 function disconnect() {
@@ -182,7 +184,10 @@ export function useRead(path, { method, keep, tick, apply } = {}) {
     }
     it.isFresh = true;
     update();
-    await new Promise((resolve) => setTimeout(resolve, Math.min(2 * (performance.now() - began), PAUSE_MS_MAX)));
+    // A failure of the node or the cluster may end without an event. The return of a lost node has one.
+    const mustRepeat = it.error && (it.error.status === 0 || it.error.status >= 500) && !state.lostAt;
+    await new Promise((resolve) => setTimeout(resolve, mustRepeat ? PAUSE_MS_MAX : Math.min(2 * (performance.now() - began), PAUSE_MS_MAX)));
+    if (mustRepeat) it.wanted = '';
     it.busy = false;
     if (it.wanted !== `${state.epoch} ${tick}` || it.revision < state.revision) update();
   }

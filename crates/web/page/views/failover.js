@@ -23,7 +23,7 @@ export default function Failover({ path: [typed = '', site] }) {
   const [shown] = useState(new Set());
   const exact = names.find((it) => it.name === wanted && it.site === (site ?? null));
   const similar = wanted ? names.find((it) => it.name === wanted || it.candidates.some(({ address }) => address === wanted)) : worst;
-  const current = exact ?? (shown.has(failoverLink({ name: wanted, site })) ? undefined : similar);
+  const current = exact ?? (site || shown.has(failoverLink({ name: wanted })) ? undefined : similar);
   if (current && location.hash.startsWith('#/failover')) {
     shown.add(failoverLink(current));
     if (!exact) history.replaceState(null, '', failoverLink(current));
@@ -57,22 +57,10 @@ function Detail({ name }) {
   const observers = state.failover?.observers.filter((it) => !name.site || it.site === name.site) ?? [];
   const canReturn = name.why === 'stayed';
   const onReturn = () => attempt(() => save(`${name.name} returned to the primary${name.site ? ` in ${name.site}` : ''}`, withQuery(`${path}/return`, { site: others.length ? name.site ?? '' : undefined }), { method: 'POST' }));
-  const isVacant = Boolean(name.site && state.failover?.observers.length) && !observers.length && !state.failover?.observers.some((it) => it.problem);
-  // A request without a site ends the failover at all sites. Lists that share an address end only together, unless the site has no node.
-  const lists = failoverNames().filter((it) => it.name === name.name);
-  const others = lists.filter((it) => it !== name);
-  const isShared = others.some((it) => it.candidates.some(({ id }) => name.candidates.some((own) => own.id === id)));
-  const sites = (isShared && !isVacant) || !name.site ? others.map((it) => it.site ?? 'the other sites') : [];
-  const only = sites.length ? null : name.site;
-  const now = () => failoverNames().find((list) => list.name === name.name && list.site === name.site);
-  const end = () => save(`${name.name} is an ordinary name now${only ? ` at ${only}` : ''}`, withQuery(path, { site: only }), { method: 'DELETE', version: only === name.site ? name.version : undefined });
-  const ending = only ? [name] : lists;
-  const deleted = [...new Set(ending.flatMap((list) => list.candidates.map(({ address }) => address)))].filter((address) => !lists.some((list) => (ending.includes(list) ? list.addresses : list.candidates.map((target) => target.address)).includes(address)));
-  const confirmEnd = () => openDialog(html`
-    <${Confirm} title="End the failover of ${title}${sites.length ? ' at all sites' : ''}?" action=${sites.length ? 'End everywhere' : 'End the failover'} run=${end} gone=${() => !now() && `The failover of ${title}`}>
-      ${sites.length > 0 && `This also ends it at ${sites.join(', ')}. `}The present answer stays. ${deleted.length > 0 && `This deletes the ${deleted.length > 1 ? 'hosts' : 'host'} at ${listed(deleted)}, with tags and comment.`}
-    <//>`);
-  const onEnd = () => (sites.length || deleted.length ? confirmEnd() : attempt(end));
+  const others = othersOf(name);
+  const isVacant = hasNoNode(name);
+  const { sites, deleted, end } = endOf(name);
+  const onEnd = () => (sites.length || deleted.length ? openDialog(html`<${ConfirmEnd} ended=${name} />`) : attempt(end));
   /** @param {Candidate} target */
   function onDrain({ address, standing }) {
     const [verb, done] = standing === 'drained' ? ['resume', 'resumed'] : ['drain', 'drained'];
@@ -116,6 +104,45 @@ function Detail({ name }) {
       </table>
       <${Timeline} name=${name} />
     </div>`;
+}
+
+/** The lists of the other sites for this name. @param {FailoverName} name */
+const othersOf = ({ name, site }) => failoverNames().filter((list) => list.name === name && list.site !== site);
+
+/** @param {FailoverName} name */
+function hasNoNode({ site }) {
+  const observers = state.failover?.observers ?? [];
+  return Boolean(site) && observers.length > 0 && observers.every((observer) => observer.site !== site && !observer.problem);
+}
+
+/** What the end of a list does: the other sites at which it ends, too, and the addresses whose hosts it deletes. @param {FailoverName} name */
+function endOf(name) {
+  // A request without a site ends the failover at all sites. Lists that share an address end only together, unless the site has no node.
+  const others = othersOf(name);
+  const isShared = others.some((list) => list.candidates.some(({ id }) => name.candidates.some((own) => own.id === id)));
+  const alsoEnded = (isShared && !hasNoNode(name)) || !name.site ? others : [];
+  const site = alsoEnded.length ? null : name.site;
+
+  const addressesOf = (/** @type {FailoverName} */ list) => list.candidates.map(({ address }) => address);
+  const ended = [name, ...alsoEnded];
+  const kept = [name, ...others].flatMap((list) => (ended.includes(list) ? list.addresses : addressesOf(list)));
+  const options = { method: 'DELETE', version: site === name.site ? name.version : undefined };
+  return {
+    sites: alsoEnded.map((list) => list.site ?? 'the other sites'),
+    deleted: [...new Set(ended.flatMap(addressesOf))].filter((address) => !kept.includes(address)),
+    end: () => save(`${name.name} is an ordinary name now${site ? ` at ${site}` : ''}`, withQuery(url`/failover/${name.name}`, { site }), options),
+  };
+}
+
+/** @param {{ ended: FailoverName }} props */
+function ConfirmEnd({ ended }) {
+  const present = failoverNames().find((list) => list.name === ended.name && list.site === ended.site);
+  const { sites, deleted, end } = endOf(present ?? ended);
+  const title = `failover of ${decoded(ended.name)}`;
+  return html`
+    <${Confirm} title="End the ${title}${sites.length ? ' at all sites' : ''}?" action=${sites.length ? 'End everywhere' : 'End the failover'} run=${end} gone=${() => !present && `The ${title}`}>
+      ${sites.length > 0 && `This also ends it at ${sites.join(', ')}. `}The present answer stays. ${deleted.length > 0 && `This deletes the ${deleted.length > 1 ? 'hosts' : 'host'} at ${listed(deleted)}, with tags and comment.`}
+    <//>`;
 }
 
 /** @param {Candidate} target */

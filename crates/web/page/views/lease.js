@@ -73,7 +73,7 @@ function NameDevice({ lease }) {
   const rivals = useRivals(name, lease.ip_address);
   async function onSubmit() {
     if (!name) throw invalid('hostname', 'enter a name, such as plug.lan');
-    const { reservation } = await save(`${name} saved`, url`/leases/${name}/keep?ip_address=${lease.ip_address}`, { method: 'POST' });
+    const { reservation } = await save(`${name} saved`, url`/leases/${name}/keep?ip_address=${lease.ip_address}`, KEEPING);
     form.close();
     if (reservation) showReservation(name, reservation);
   }
@@ -86,9 +86,12 @@ function NameDevice({ lease }) {
     <//>`;
 }
 
+/** A repetition would find the host instead of the lease, and report no change. */
+const KEEPING = { method: 'POST', once: true };
+
 /** @param {string} name */
 async function keep(name) {
-  const { reservation } = await save(`${name} kept`, url`/leases/${name}/keep`, { method: 'POST' });
+  const { reservation } = await save(`${name} kept`, url`/leases/${name}/keep`, KEEPING);
   if (reservation) showReservation(name, reservation);
 }
 
