@@ -56,7 +56,6 @@ fn the_short_alias_follows_an_update_unless_the_user_sets_the_aliases() {
     assert_eq!(update().json(), updated);
 
     let kept = cli.line("host update telly.lan --hostname box.lan --alias telly");
-    let remedy = "host update box.lan@10.0.0.21 --remove-alias telly";
-    assert!(kept.stderr.contains(remedy), "{kept:?}");
-    assert_eq!(cli.line(remedy).json()["aliases"], json!([]));
+    assert_eq!(kept.stderr, "");
+    assert_eq!(kept.json()["aliases"], json!(["telly"]));
 }
