@@ -15,11 +15,14 @@ scenario('an import warns of records that are not served, and every kind of name
   await button(page, 'Dismiss').click();
 
   await field(page, 'Search names').fill('answers.lan');
+  // It has the address of its host, so only this filter gives it a row of its own.
+  await page.getByRole('button', { name: /^Records/ }).click();
   await link(page, '*.answers.lan').click();
   await sees(row(page, 'n2'), '10.9.0.9');
   await sees(row(page, 'n2'), /built-in DNS server is off/);
 
   await open(page, 'names');
+  await page.getByRole('button', { name: /^All/ }).click();
   await field(page, 'Search names').fill('wiki.answers.lan');
   await link(page, 'Explain this name').click();
   await sees(row(page, 'n3'), 'The wildcard *.answers.lan');
