@@ -17,7 +17,7 @@ fn a_script_needs_the_option_and_a_terminal_is_asked_once() {
     let update = "host update apps.lan --ip 10.0.0.19";
     let refusal = client.line(update).refused(3, "FOLLOWED_NAME").message;
     assert!(refusal.contains("`--move`"), "{refusal}");
-    let fixed = client.line("host delete tv.lan --move");
+    let fixed = client.line("host delete tv.lan");
     let refusal = fixed.refused(3, "FOLLOWED_NAME").message;
     assert!(
         refusal.contains("--entries follow --router gw`"),

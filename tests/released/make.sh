@@ -373,7 +373,6 @@ machine "$upstream/attic" 50051 init
 export ROUTER_HOSTS_CONFIG="$upstream/attic/client.toml"
 until_status '.machines[0].upstream_servers == ["192.0.2.53"]'
 router-hosts host add nas.home.arpa 192.168.7.10 --mac 00:00:5e:00:53:02 --wait=published
-until grep -qrs 192.168.7.10 "$upstream/attic/data/STATIC_LEASES"; do sleep 0.1; done
 cut='{nodes: [.nodes[] | {name, revision, digest}], machines}'
 ask cluster status >"$release/upstream.jsonl"
 stop TERM
@@ -392,8 +391,7 @@ resolver = true"
 machine "$followed/attic" 50051 init
 export ROUTER_HOSTS_CONFIG="$followed/attic/client.toml"
 until router-hosts host get tv.home.arpa; do sleep 0.1; done
-router-hosts host take-over tv.home.arpa
-router-hosts host delete tv.home.arpa
+router-hosts host delete tv.home.arpa --move
 until grep -qrs tv.home.arpa "$followed/attic/data/FOLLOWING"; do sleep 0.1; done
 {
     cut='{nodes: [.nodes[] | {name, role}]}'

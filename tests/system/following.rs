@@ -1,13 +1,13 @@
 //! A cluster follows the own entries of real resolvers: A and B are followed, and C is blank.
 
 mod changed_answers;
-mod consent;
 mod job;
 mod large;
 mod lines;
 mod moving;
 mod other_resolvers;
 mod pi_holes;
+mod read_only;
 mod released;
 pub(crate) mod resolver;
 mod setup;
@@ -168,7 +168,7 @@ fn the_status_says_what_stays_local_and_why_nothing_is_deleted(resolver: Resolve
     follow(&a);
     until_problem(
         &a,
-        "FOLLOW_CONFLICT",
+        "FOLLOW_OUTDATED",
         &format!("nas.lan ({})", resolver.place(1)),
     );
     if resolver == Resolver::Dnsmasq {

@@ -115,8 +115,8 @@ fn until_released(machine: &Machine) {
 }
 
 with_each_resolver!(
-    a_followed_name_says_where_it_lives_and_can_be_taken_over,
-    the_clean_up_after_an_import_loses_no_name,
+    a_followed_name_says_where_it_lives_and_can_move,
+    an_import_leaves_followed_names_and_advises_no_clean_up,
     switching_off_keeps_the_names_and_leaves_no_key_that_an_earlier_version_rejects,
     a_machine_that_leaves_keeps_each_name_once_and_so_does_the_cluster,
     the_names_of_a_dead_machine_outlast_its_replacement,
@@ -124,7 +124,7 @@ with_each_resolver!(
     a_removed_machine_leaves_its_names,
 );
 
-fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver) {
+fn a_followed_name_says_where_it_lives_and_can_move(resolver: Resolver) {
     let home = Home::boot(resolver);
     let Home { attic, cellar, .. } = &home;
     assert_eq!(
@@ -154,29 +154,23 @@ fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver)
         }
     }
 
-    cellar.run("router-hosts host take-over files.lan; router-hosts host take-over '*.apps.lan'");
-    cellar.fails(
-        "router-hosts host take-over nas.lan",
-        &["follows a resolver"],
+    cellar.run(
+        "router-hosts host update nas.lan@192.168.1.8 --add-alias store.lan --move
+        router-hosts record update '*.apps.lan' --ttl 60 --move",
     );
     home.deploy_and_settle("local=/lan/\nhost-record=tv.lan,192.168.1.7\n");
     assert_eq!(cellar.run(ANSWERS).trim(), EXPECTED);
     cellar.run("router-hosts host update nas.lan@192.168.1.8 --comment mine");
 }
 
-fn the_clean_up_after_an_import_loses_no_name(resolver: Resolver) {
+fn an_import_leaves_followed_names_and_advises_no_clean_up(resolver: Resolver) {
     let home = Home::boot(resolver);
     let followed = home.attic.run(FOLLOWED);
-    home.attic.run(&format!(
-        "router-hosts import {} --dry-run",
-        resolver.file()
-    ));
+    let import = format!("router-hosts import {} -f table 2>&1", resolver.file());
+    let shown = home.attic.run(&import);
+    assert!(shown.contains("keep the entries there"), "{shown}");
+    assert!(!shown.contains("the following steps"), "{shown}");
     assert_eq!(home.attic.run(FOLLOWED), followed);
-
-    home.attic
-        .run(&format!("router-hosts import {}", resolver.file()));
-    home.deploy_and_settle("local=/lan/\n");
-    assert_eq!(home.cellar.run(ANSWERS).trim(), EXPECTED);
 }
 
 fn switching_off_keeps_the_names_and_leaves_no_key_that_an_earlier_version_rejects(
@@ -251,7 +245,7 @@ fn the_names_of_a_dead_machine_outlast_its_replacement(resolver: Resolver) {
     join(&garage, &cellar, "", "--connect --entries leave");
     cellar.until("router-hosts status -f table | grep -c -w -e voter -e leader | grep -x 3");
     drop(attic);
-    cellar.until("router-hosts host take-over tv.lan");
+    cellar.until("router-hosts host update tv.lan --add-alias telly.lan --move");
 
     // The new machine has the old name, and blank files.
     let new = machine(resolver, &switch, "attic", 14);

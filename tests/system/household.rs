@@ -33,7 +33,7 @@ use test_support::{SeededRng, namespaces, needs, number};
 use choice::Pairs;
 use house::House;
 use model::Model;
-use steps::{Consent, Setup, Shape, Step};
+use steps::{Mode, Setup, Shape, Step};
 
 #[test]
 fn a_household_keeps_its_invariants() {
@@ -94,14 +94,15 @@ fn live(dir: &Path, default_list: &str) {
     let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| can_upgrade);
     if drawn > 0 {
         let first = released.as_ref().unwrap_or(&program);
-        setup.is_following &= follows_with(first, "--off");
-        if !can_disable_entries(first) {
-            setup.consent = Consent::None;
+        if !follows_with(first, "--off") {
+            setup.following = None;
+        } else if !can_disable_entries(first) {
+            setup.following = setup.following.and(Some(Mode::ReadOnly));
         }
     }
     let mut house = House::new(setup, dir, &program, released.as_deref());
     house.model.following.is_possible = follows_with(&program, "--off");
-    house.model.following.knows_consent = can_disable_entries(&program);
+    house.model.following.can_disable = can_disable_entries(&program);
     let mut taken = Vec::<Step>::new();
 
     eprintln!("{setup}");
@@ -150,19 +151,17 @@ fn live(dir: &Path, default_list: &str) {
     }
 }
 
-/// Consecutive seeds take the shapes in turn, and two of three begin with following. Three of five of these have consent.
+/// Consecutive seeds take the shapes in turn, and two of three begin with following. Two of five of these have a read-only resolver.
 fn setup_of(seed: u64) -> Setup {
-    let is_following = !seed.is_multiple_of(3);
-    let consent = match seed % 5 {
-        _ if !is_following => Consent::None,
-        0 => Consent::None,
-        1 => Consent::First,
-        _ => Consent::All,
+    let following = match seed % 5 {
+        _ if seed.is_multiple_of(3) => None,
+        0 => Some(Mode::ReadOnly),
+        1 => Some(Mode::Mixed),
+        _ => Some(Mode::Follow),
     };
     Setup {
         shape: Shape::ALL[usize::try_from(seed % 8).unwrap()],
-        is_following,
-        consent,
+        following,
     }
 }
 
@@ -198,7 +197,6 @@ fn the_model_permits_each_kept_list() {
             assert!(model.permits(step), "{}: {step}", file.display());
             model.apply(step);
             model.settle(model.majorities().remove(0));
-            model.correct_all();
         }
     }
 }

@@ -509,7 +509,7 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
 }
 
 #[test]
-fn a_host_follows_the_edited_entry_of_a_node_or_a_router() {
+fn an_edited_entry_of_a_server_that_is_not_followed_is_reported() {
     let lan = Lan::boot();
     let own = format!("dhcp-host={},192.168.1.20,nas,2h", mac(1));
     let attic = lan.server(11, &own);
@@ -519,12 +519,11 @@ fn a_host_follows_the_edited_entry_of_a_node_or_a_router() {
     until_states(&attic, "nas.lan", json!(["own", "own"]));
 
     hall.run("sed -i s/20,nas/21,nas/ /etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
-    until_states(&attic, "nas.lan", json!(["overridden", "own"]));
-    attic.run("router-hosts log | grep admin:dhcp-hall; router-hosts host update nas.lan --ip 192.168.1.20 --wait");
     until_states(&attic, "nas.lan", json!(["own", "overridden"]));
+    attic.until("router-hosts cluster status -f json | grep RESERVATION_DIFFERS");
 
-    attic.run("sed -i s/20,nas/22,nas/ /etc/dnsmasq.conf; systemctl restart dnsmasq");
-    attic.until("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.22");
+    attic.run("router-hosts host update nas.lan --ip 192.168.1.21 --wait");
+    until_states(&attic, "nas.lan", json!(["overridden", "own"]));
 }
 
 #[test]

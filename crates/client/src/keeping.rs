@@ -96,6 +96,7 @@ pub fn missing_entries(
         followed: Some(Arc::new(FollowedEntries {
             owner: own.owner.clone(),
             rows: Some(entries),
+            edited: BTreeSet::new(),
         })),
     };
     let mut export = names.render_beside(format, own.rules, &own_entries)?;

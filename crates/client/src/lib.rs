@@ -51,7 +51,6 @@ mod without_quorum;
 
 pub use calls::access::Access;
 pub use calls::changes::{Changes, PartialChange};
-pub use calls::following::Release;
 pub use calls::hosts::{ChangedHost, Listing, View, required};
 pub use calls::import::{Import, ImportFile, ImportRun};
 pub use calls::members::Invitee;

@@ -1,10 +1,10 @@
-//! Lets a change move the followed names that it edits, by an option or after one question (ADR 90).
+//! Lets a change move the followed names that it edits, by an option or after one question (ADR 86).
 //!
 //! The leader rejects such a change with the question, and the client repeats it with the permission. Without a quorum
 //! there is no leader, so the question about continuing alone takes it from the copy of one node.
 
 use crate::{Attempt, Call, Client, View};
-use diagnosis::following::fixed_advice;
+use diagnosis::following::{add_file, fixed_advice};
 use futures::future::BoxFuture;
 use hosts::{FollowedRejection, Host, Move};
 use proto::convert::Consistency;
@@ -30,6 +30,11 @@ impl Client {
     /// Sets whether further changes move the followed names that they edit.
     pub const fn permit_move(&mut self, is_permitted: bool) {
         self.moving.is_permitted = is_permitted;
+    }
+
+    /// Whether they do.
+    pub const fn may_move(&self) -> bool {
+        self.moving.is_permitted
     }
 
     /// Lets the client ask for that permission when a change needs it.
@@ -68,27 +73,27 @@ impl Client {
     /// The question about the move that a rejection asks for.
     ///
     /// # Errors
-    /// The names cannot move.
+    /// An entry cannot be disabled, so only `--move` moves its name.
     pub(crate) async fn question_of(
         &mut self,
         rejection: FollowedRejection,
     ) -> Result<String, Failure> {
+        let rejection = self.with_advice(rejection).await?;
         match rejection.question() {
             Some(question) => Ok(question.to_owned()),
-            None => Err(Failure::of(
-                reasons::FOLLOWED_NAME,
-                self.with_advice(rejection).await?,
-            )),
+            None => Err(Failure::of(reasons::FOLLOWED_NAME, rejection)),
         }
     }
 
-    /// Adds where a name that cannot move is edited, and why.
+    /// Adds the file to a question. For an entry that cannot be disabled, it adds where that is, and why.
     async fn with_advice(
         &mut self,
         mut rejection: FollowedRejection,
     ) -> Result<FollowedRejection, Failure> {
-        if rejection.question().is_none() {
-            let nodes = self.node_reports().await?;
+        let nodes = self.node_reports().await?;
+        if rejection.question().is_some() {
+            add_file(&mut rejection, &nodes);
+        } else {
             *rejection.advice = fixed_advice(rejection.home(), &rejection.name, &nodes);
         }
         Ok(rejection)
@@ -123,7 +128,7 @@ impl Client {
         &mut self,
         offer: &Continuation,
     ) -> Result<bool, Failure> {
-        if !self.can_ask_ahead() {
+        if !self.can_ask_ahead() || self.moving.is_permitted {
             return Ok(false);
         }
         let Some(is_edited) = self.moving.is_edited.clone() else {
@@ -142,9 +147,6 @@ impl Client {
         let Some(question) = rejection.question() else {
             return Err(Failure::of(reasons::FOLLOWED_NAME, rejection));
         };
-        if self.moving.is_permitted {
-            return Ok(false);
-        }
         self.confirm_move(&offer.question_with(question)).await?;
         Ok(true)
     }

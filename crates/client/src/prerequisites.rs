@@ -68,15 +68,14 @@ impl Client {
     /// Adds the move for which the leader would answer with `rejection`.
     ///
     /// # Errors
-    /// The names cannot move.
+    /// An entry cannot be disabled, and the move is not permitted yet.
     pub async fn add_move(
         &mut self,
         prerequisites: &mut Prerequisites,
         rejection: FollowedRejection,
     ) -> Result<(), Failure> {
-        let question = self.question_of(rejection).await?;
         if !self.moving.is_permitted {
-            prerequisites.move_question = Some(question);
+            prerequisites.move_question = Some(self.question_of(rejection).await?);
         }
         Ok(())
     }

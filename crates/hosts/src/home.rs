@@ -54,15 +54,27 @@ impl HostFields {
         }
     }
 
-    /// Whether it follows a resolver that disables its entries after an edit elsewhere (ADR 90).
+    /// Whether it follows a resolver that disables its entries after an edit elsewhere.
     pub fn is_movable(&self) -> bool {
         self.followed_from().is_some() && self.tags.iter().any(Tag::is_movable)
+    }
+
+    /// The tags of the resolvers in which its name was typed, too. They inherit it from its home.
+    pub fn also_in(&self) -> impl Iterator<Item = &Tag> {
+        self.tags.iter().filter(|tag| tag.also_in().is_some())
+    }
+
+    /// Whether it has [`Owner::also_tag`].
+    pub fn is_also_in(&self, owner: &Owner) -> bool {
+        self.tags
+            .iter()
+            .any(|tag| tag.also_in() == Some(owner.as_str()))
     }
 
     /// Its tags without those that an [`Owner`] has set.
     pub fn tags_without_owner(&self) -> Tags {
         let mut tags = self.tags.as_slice().to_vec();
-        tags.retain(|tag| tag.owner().is_none() && !tag.is_movable());
+        tags.retain(|tag| tag.owner().is_none() && !tag.marks_following());
         Tags::new(tags).expect("the list has not grown")
     }
 }
@@ -86,6 +98,11 @@ impl Tag {
         self.as_str().strip_prefix(OWNER_PREFIX)
     }
 
+    /// The name of the [`Owner`] whose [`Owner::also_tag`] it is.
+    pub fn also_in(&self) -> Option<&str> {
+        self.as_str().strip_prefix(ALSO_PREFIX)
+    }
+
     /// The tag of a row that [`HostFields::is_movable`].
     pub fn movable() -> Self {
         Self::parse(MOVABLE).expect("it is short and plain")
@@ -98,7 +115,9 @@ impl Tag {
 
     /// Whether it marks a followed row. People see the home of that row instead.
     pub fn marks_following(&self) -> bool {
-        self.is_movable() || matches!(self.home(), Some(Home::Resolver(_)))
+        self.is_movable()
+            || self.also_in().is_some()
+            || matches!(self.home(), Some(Home::Resolver(_)))
     }
 
     /// The tag of the host with the address of `node`; `None` if that name does not fit into a tag.
@@ -128,6 +147,11 @@ impl Owner {
         Tag::parse(&format!("{OWNER_PREFIX}{self}")).expect("an owner fits into a tag")
     }
 
+    /// The tag of the rows that were typed in this resolver, and live in another one.
+    pub fn also_tag(&self) -> Tag {
+        Tag::parse(&format!("{ALSO_PREFIX}{self}")).expect("an owner fits into a tag")
+    }
+
     /// The owner of the rows that follow the resolver beside this node: `resolver=NAME`.
     pub fn of_resolver(node: &str) -> Self {
         Self::of_machine(RESOLVER_PREFIX, node)
@@ -153,6 +177,9 @@ const OWNER_PREFIX: &str = "applied-by:";
 const RESOLVER_PREFIX: &str = "resolver=";
 
 const ROUTER_PREFIX: &str = "resolver=router.";
+/// It is no longer than [`OWNER_PREFIX`].
+const ALSO_PREFIX: &str = "typed-in:";
+
 const MOVABLE: &str = "resolver:movable";
 const KEY_PREFIX: &str = "tsig:";
 const MACHINE_PREFIX: &str = "address-of-node:";

@@ -44,6 +44,7 @@ mod removed;
 mod reservation;
 mod resolver_view;
 mod retention;
+mod row_tag;
 mod search;
 mod session;
 pub mod shell;

@@ -13,9 +13,9 @@ pub enum Origin {
     Migration,
     /// A node has copied an edit of a followed resolver.
     Following,
-    /// A node has released rows that have lost their resolver. They are orphans until their next change (ADR 86).
-    Orphaning,
-    /// The same by a leader of version 0.9. Those rows are no orphans, because an upgrade gives no name to a resolver.
+    /// A node has released rows whose resolver has left the cluster, or has lost its files.
+    Release,
+    /// The same by a leader of version 0.9.
     EarlierRelease,
     /// A node has copied an edit of a static lease (ADR 60).
     StaticLease,
@@ -30,7 +30,7 @@ impl Origin {
         }
         let by_prefix = [
             Self::Migration,
-            Self::Orphaning,
+            Self::Release,
             Self::Following,
             Self::StaticLease,
         ];
@@ -39,12 +39,12 @@ impl Origin {
             .find(|origin| origin.after_kind(request).is_some())
     }
 
-    /// The word with which its request ids begin. Version 0.9 takes an orphaning for following, and so for no act of a user.
+    /// The word with which its request ids begin.
     pub const fn kind(self) -> &'static str {
         match self {
             Self::Migration => "migrate",
             Self::Following => "follow",
-            Self::Orphaning => "follow-orphans",
+            Self::Release => "follow-orphans",
             Self::EarlierRelease => "release",
             Self::StaticLease => "static-lease",
         }
@@ -92,9 +92,9 @@ impl Projection {
         Origin::of(&self.request_at(revision)?.request)
     }
 
-    /// Whether `row` has lost its followed resolver by its last change, as far as the request table reaches.
-    pub fn is_orphan(&self, row: &Host) -> bool {
-        row.home() == Home::Cluster && self.origin_at(row.version) == Some(Origin::Orphaning)
+    /// Whether `row` has lost its entry by its last change, although no user has deleted that. The entry is likely to return.
+    pub fn awaits_entry(&self, row: &Host) -> bool {
+        row.home() == Home::Cluster && self.origin_at(row.version) == Some(Origin::Release)
     }
 }
 
@@ -110,7 +110,7 @@ mod tests {
             ("migrate-RANDOM/2", Some(Origin::Migration), false),
             ("migrate-1", Some(Origin::Migration), true),
             ("follow-7f", Some(Origin::Following), true),
-            ("follow-orphans-RANDOM", Some(Origin::Orphaning), false),
+            ("follow-orphans-RANDOM", Some(Origin::Release), false),
             ("static-lease-7f", Some(Origin::StaticLease), true),
             ("release-RANDOM", Some(Origin::EarlierRelease), false),
             ("release-1.2", None, false),

@@ -42,7 +42,8 @@ pub struct RecordSet {
 }
 
 impl Owner {
-    pub(crate) fn as_str(&self) -> &str {
+    /// Its name.
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 

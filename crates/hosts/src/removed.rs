@@ -6,13 +6,14 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use crate::RequestRow;
 use crate::change::Outcome;
 use crate::host::HostFields;
 use crate::origin::Origin;
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType};
 use crate::snapshot::Difference;
-use crate::value::{Aliases, Hostname, RequestId};
+use crate::value::{Actor, Aliases, Hostname, RequestId};
 
 /// The removed names, each with its data.
 #[derive(Clone, Debug, Default)]
@@ -27,27 +28,34 @@ pub struct Removed {
 impl Removed {
     /// Reads the whole history of a node.
     pub fn of(state: &Projection) -> Self {
-        Self::of_history(state, true)
+        Self::without(state, |_| false)
     }
 
-    /// As [`Self::of`], without what has left the cluster by leaving the files of a followed resolver. Such an entry may
-    /// return there, or at another resolver.
+    /// As [`Self::of`], without what the `ignored` authors have removed.
+    pub fn by_others(state: &Projection, ignored: &[Actor]) -> Self {
+        Self::without(state, |row| ignored.contains(&row.by))
+    }
+
+    /// As [`Self::of`], without what has left the cluster by leaving the files of a followed resolver.
     pub fn by_people(state: &Projection) -> Self {
-        Self::of_history(state, false)
+        Self::without(state, |row| {
+            matches!(
+                Origin::of(&row.request),
+                Some(Origin::Following | Origin::Release)
+            )
+        })
     }
 
-    fn of_history(state: &Projection, counts_following: bool) -> Self {
+    fn without(state: &Projection, is_ignored: impl Fn(&RequestRow) -> bool) -> Self {
         let mut removed = Self::default();
         for change in state.history() {
             if let Some(differences) = &change.differences
                 && let Some(row) = state.request_at(change.revision)
             {
-                let origin = Origin::of(&row.request);
-                let is_following = matches!(origin, Some(Origin::Following | Origin::Orphaning));
-                if counts_following || !is_following {
-                    removed.add_change(row.answer.outcome.action(), &row.request, differences);
-                } else {
+                if is_ignored(row) {
                     removed.forget_written(differences);
+                } else {
+                    removed.add_change(row.answer.outcome.action(), &row.request, differences);
                 }
             }
         }

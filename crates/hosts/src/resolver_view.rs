@@ -1,6 +1,6 @@
 //! What one resolver gets from its node: the hosts of the cluster, apart from what its own entries decide (ADR 87).
 //!
-//! A followed resolver gets none of its own rows, and no followed record set that its files have, too. A resolver with a
+//! A followed resolver gets none of its own rows, no followed record set that its files have, too, and none that was typed there. A resolver with a
 //! shared list gets the edits of that list before the cluster has them. So both answer their own settings, also without a
 //! quorum. A view is never stored, and is part of no digest.
 
@@ -30,6 +30,8 @@ pub struct FollowedEntries {
     /// All entries, also those that the cluster does not take; one with a MAC is a static lease. `None` until the first
     /// reading: its rows in the cluster stand for them.
     pub rows: Option<Vec<HostFields>>,
+    /// The names that were typed there, and that still have other data in the cluster.
+    pub edited: BTreeSet<RecordSet>,
 }
 
 /// The edits of a shared list that the cluster will accept, but does not have yet. Each row has one name.
@@ -84,7 +86,7 @@ impl Projection {
 
         if let Some(followed) = &entries.followed {
             let own_rows = followed.rows_or_those_in(&self);
-            self.leave_out(&followed.owner, &own_rows);
+            self.leave_out(followed, &own_rows);
             let own_part = OwnPart::new(&self, own_rows);
             self.set_own_part(own_part);
         }
@@ -198,15 +200,19 @@ impl Projection {
         hosts
     }
 
-    /// Removes the rows of `owner`, and the sets of `own_rows` from the other followed rows.
-    fn leave_out(&mut self, owner: &Owner, own_rows: &[HostFields]) {
+    /// Removes the rows of the `followed` resolver, the sets of `own_rows` from the other followed rows, and the edited ones
+    /// from all rows.
+    fn leave_out(&mut self, followed: &FollowedEntries, own_rows: &[HostFields]) {
         let own_sets = BTreeSet::from_iter(own_rows.iter().flat_map(HostFields::record_sets));
         let all = self.by_id().clone();
-        for row in all.values().filter(|row| row.followed_from().is_some()) {
-            if row.is_owned_by(owner) {
+        for row in all.values() {
+            // A row that another resolver inherits is never absent.
+            if row.is_owned_by(&followed.owner) && row.also_in().next().is_none() {
                 self.remove(row);
-            } else {
+            } else if row.followed_from().is_some() {
                 self.keep_sets(row, |set| !own_sets.contains(set));
+            } else if !followed.edited.is_empty() && row.site().is_none() {
+                self.keep_sets(row, |set| !followed.edited.contains(set));
             }
         }
     }

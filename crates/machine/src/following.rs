@@ -1,7 +1,7 @@
 //! Switches the copying of a resolver's own entries into the cluster on and off (ADR 86).
 //!
-//! The switch is the `[follow]` table of this machine's node. No file of the resolver changes, unless its owner consents
-//! to edits (ADR 90). That consent is a key in the same table, or a file on a router.
+//! The switch is the `[follow]` table of this machine's node. A key in the same table, or a file on a router, allows that outdated
+//! entries are disabled. Without it, the resolver is followed read-only.
 
 mod cnames;
 mod report;
@@ -20,7 +20,7 @@ use crate::system::service::{edits, read_access};
 use crate::system::{files, require_linux, require_root};
 use client::router::{destination, kind_of_copy};
 use client::signals::Interrupt;
-use client::{Client, Release, RequestKey, View};
+use client::{Client, RequestKey, View};
 use findings::faults::following::{FollowFault, FollowingFault};
 use findings::{Code, Finding, Subject, SubjectKind};
 use hosts::{FollowedFrom, Owner};
@@ -39,24 +39,24 @@ pub fn require_own_node() -> Result<(), Failure> {
     find_node()?.service.map(drop).ok_or_else(no_service)
 }
 
-/// Fails unless this machine can give consent to edits of its own resolver. `--entries follow` checks that before it changes anything.
+/// Fails unless this machine can disable the entries of its own resolver. `--entries follow` checks that before it changes anything.
 pub(crate) fn require_editable() -> Result<(), Failure> {
     edits::obstacle(&find_node()?).map_or(Ok(()), Err)
 }
 
-/// What a command does about the consent that edits elsewhere disable a resolver's entries.
+/// What a command does about the permission to disable a resolver's entries.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum Edits {
-    /// It gives that consent.
+    /// It gives that permission.
     Allow,
-    /// It ends that consent.
+    /// It makes the resolver read-only.
     Forbid,
     /// It neither gives nor ends it.
     AsBefore,
 }
 
 impl Edits {
-    /// Gives the consent if `is_set`.
+    /// Gives the permission if `is_set`.
     pub const fn of_flag(is_set: bool) -> Self {
         if is_set { Self::Allow } else { Self::AsBefore }
     }
@@ -73,7 +73,7 @@ pub(crate) fn consequence(resolver: impl Display, edits: Edits) -> String {
     }
 }
 
-/// What consent permits.
+/// What a resolver that is not read-only permits.
 pub(crate) const EDITS_CONSEQUENCE: &str =
     "If a name is edited elsewhere, its old entry is disabled, and that can restart the resolver.";
 
@@ -112,7 +112,7 @@ impl Source {
         }
     }
 
-    /// What a question offers: the consent to edits, unless this machine cannot have it.
+    /// What a question offers: disabling entries, unless this machine cannot do that.
     pub(crate) fn offered_edits(&self) -> Edits {
         Edits::of_flag(self.router.is_some() || edits::obstacle(&self.node).is_none())
     }
@@ -195,9 +195,9 @@ impl Source {
         self.after_start(client).await
     }
 
-    /// Gives or ends the consent to edits, unless the `report` of this followed resolver shows the wanted state. Returns the
+    /// Allows or forbids edits, unless the `report` of this followed resolver shows the wanted state. Returns the
     /// new report. A router needs the user's SSH, which may have a `login` already.
-    pub(crate) async fn set_consent(
+    pub(crate) async fn set_edits(
         &self,
         edits: Edits,
         report: FollowReport,
@@ -215,7 +215,7 @@ impl Source {
                 } else {
                     ("still allows edits", "read-only")
                 };
-                let set = set_router_consent(name, is_on, login, client).await;
+                let set = set_router_edits(name, is_on, login, client).await;
                 set.map_err(|failure| {
                     failure.hint(format!(
                         "the router is followed, but {state}: correct that, and run `{} --entries {mode}`",
@@ -232,7 +232,7 @@ impl Source {
         })
     }
 
-    fn consent_command(&self) -> String {
+    fn edits_command(&self) -> String {
         format!("{} --entries follow", self.command())
     }
 
@@ -259,23 +259,21 @@ impl Source {
         Ok(report)
     }
 
-    /// Ends following, and the consent to edits. The rows stay, as ordinary ones.
+    /// Ends following, and forbids edits. The rows stay, as ordinary ones.
     pub(crate) async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         let mut warnings = Vec::new();
         let mut changed = self.is_followed();
-        // Only the report of a followed router tells of its consent.
-        if let Err(Failure { message, .. }) = self.end_consent_of_router(client).await {
+        // Only the report of a followed router tells whether it allows edits.
+        if let Err(Failure { message, .. }) = self.forbid_edits_on_router(client).await {
             warnings.push(format!(
                 "the router may still allow edits, because {message}: if it has {}, delete that file",
- RouterShell::CONSENT_FILE
+ RouterShell::ALLOW_EDITS_FILE
             ));
         }
         if changed || table::is_in(&self.config_text()?) {
             self.switch(None, client).await?;
         }
-        let released = client
-            .release(Release::Owner(&self.owner()), &RequestKey::random()?)
-            .await;
+        let released = client.release(&self.owner(), &RequestKey::random()?).await;
         let released = released.map_err(|failure| {
             failure.hint("this node follows it no longer, but its names cannot be edited yet: run the command again")
         })?;
@@ -299,7 +297,7 @@ impl Source {
             resolver: self.place().to_string(),
             is_followed: false,
             allows_edits: false,
-            consent_command: None,
+            edits_command: None,
             rows: 0,
             is_only_list: false,
             shared_lists: Vec::new(),
@@ -308,13 +306,13 @@ impl Source {
         })
     }
 
-    async fn end_consent_of_router(&self, client: &mut Client) -> Result<(), Failure> {
+    async fn forbid_edits_on_router(&self, client: &mut Client) -> Result<(), Failure> {
         let Some(name) = &self.router else {
             return Ok(());
         };
         match self.reported(client).await? {
             Some(followed) if followed.allows_edits => {
-                set_router_consent(name, false, None, client).await
+                set_router_edits(name, false, None, client).await
             }
             Some(followed) if followed.revision > 0 => Ok(()),
             _ if !self.is_followed() => Ok(()),
@@ -387,12 +385,12 @@ impl Source {
                 && followed.is_current
                 && is_awaited(followed)
             {
-                let lacks_consent = !followed.allows_edits && self.offered_edits() == Edits::Allow;
+                let could_allow = !followed.allows_edits && self.offered_edits() == Edits::Allow;
                 return Ok(FollowReport {
                     resolver: self.place().to_string(),
                     is_followed: true,
                     allows_edits: followed.allows_edits,
-                    consent_command: lacks_consent.then(|| self.consent_command()),
+                    edits_command: could_allow.then(|| self.edits_command()),
                     rows: followed.rows,
                     is_only_list: false,
                     shared_lists: Vec::new(),
@@ -449,7 +447,7 @@ impl Source {
     }
 }
 
-async fn set_router_consent(
+async fn set_router_edits(
     name: &str,
     is_on: bool,
     login: Option<Child>,
@@ -457,7 +455,7 @@ async fn set_router_consent(
 ) -> Result<(), Failure> {
     let router = client.router(name).await?;
     let shell = RouterShell::open(destination(&router)?, login).await?;
-    shell.set_consent(is_on).await
+    shell.set_edits(is_on).await
 }
 
 /// The router of a report; `None` for the resolver beside its node.

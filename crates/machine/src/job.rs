@@ -1,4 +1,4 @@
-//! Runs `dns edits`: disables the entries whose names were edited elsewhere, and renews the derived lines (ADR 90).
+//! Runs `dns edits`: disables the entries whose names were edited elsewhere, and renews the derived lines (ADR 86).
 //!
 //! ```text
 //! finish an interrupted change ──► ask the node ──► survey ──► report ──► wait for its turn ──► change
@@ -9,6 +9,7 @@
 
 mod change;
 mod journal;
+mod loaded;
 mod migrated;
 mod pacing;
 mod survey;
@@ -27,6 +28,7 @@ use crate::system::resolver_lock::ResolverLock;
 use crate::system::{files, remove_file, require_linux, require_root};
 use change::Change;
 use client::client_files::ClientFiles;
+use findings::faults::delay::Delay;
 use hosts::{Address, RecordName};
 use journal::Journal;
 use node_config::image::system_directory;
@@ -101,14 +103,14 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
     let node = OwnNode::find()?;
     let request = request_path(&node.config);
     remove_file(&request).map_err(|cause| files::unusable(&request, cause))?;
-    let has_consent = node.config.follow.resolver && node.config.follow.allow_edits;
+    let allows_edits = node.config.follow.resolver && node.config.follow.allow_edits;
     if Journal::read()?.is_interrupted() {
         let Some(_lock) = lock()? else {
             return Ok(Some(BUSY_PAUSE));
         };
         change::finish(&LocalResolver::find()?, &mut Journal::read()?, user).await?;
     }
-    if !has_consent {
+    if !allows_edits {
         return Ok(None);
     }
 
@@ -135,12 +137,12 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
         return store(&report).map(|()| None);
     };
 
-    let mut turn = turn(&place, &change, &journal).await;
+    let mut turn = turn(&place, &change, &journal);
     let mut held = None;
     if turn == Turn::Now {
         held = lock()?;
         if held.is_none() {
-            report.delay = Some("another command of router-hosts is running there".to_owned());
+            report.delay = Some(Delay::OtherCommand.to_string());
             turn = Turn::Soon(BUSY_PAUSE);
         }
     }
@@ -156,16 +158,20 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
 
     // A deployed file makes lines stale before the node has judged its entries. Both need only one restart.
     let has_only_lines = change.entries.edits.is_empty();
-    if has_only_lines && change.cost(&place) == Cost::Restart {
+    if change.cost(&place) == Cost::RestartForLines {
         sleep(JUDGING_TIME).await;
     }
+
+    // The comparison of the files comes afterwards, because the user may save more meanwhile.
+    place.control.until_settled();
 
     // This is before the first write, after which the node may take its entries for gone, and claim the virtual IP.
     let _hand_over = change.restarts(&place).then(HandOver::begin);
     if has_only_lines {
         match review(&node, &journal, &mut JobReport::default()).await? {
+            Some((_, later)) if later.draft.is_some() => return Ok(Some(BUSY_PAUSE)),
             Some((_, later)) if later.entries.edits.is_empty() => {}
-            Some((_, later)) if later.is_published && later.check(&place).await.is_ok() => {
+            Some((_, later)) if later.is_published && matches!(later.delay(&place), Ok(None)) => {
                 change = later;
             }
             _ => return Ok(Some(BUSY_PAUSE)),
@@ -206,6 +212,7 @@ async fn review(
         lines: None,
         statements: survey.statements,
         is_published: own.is_published,
+        draft: survey.draft,
     };
     let wildcards = change.entries.names.iter().filter(|name| name.wildcard);
     let domains = Vec::from_iter(wildcards.map(|name| name.hostname.clone()));
@@ -228,11 +235,17 @@ async fn review(
             report.leaves_lines = true;
         }
     }
+    // Unbound loses entries without a restart, so they do not wait for one. The next round adds the zones.
+    if place.unbound_places().is_some() && !change.entries.edits.is_empty() {
+        change.lines = None;
+    }
+    // A draft can last, so the status must name the stale lines meanwhile.
+    report.leaves_lines |= change.lines.is_some() && change.draft.is_some();
     let is_empty = change.entries.edits.is_empty() && change.lines.is_none();
     Ok((!is_empty).then_some((place, change)))
 }
 
-async fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn {
+fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn {
     if !change.is_published {
         return Turn::Soon(BUSY_PAUSE);
     }
@@ -242,15 +255,20 @@ async fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn
         && !control.answers()
         && !control.listens_in_separate_network()
     {
-        return Turn::Later("the resolver does not answer".to_owned());
+        return Turn::Later(Delay::Silent.to_string());
     }
-    let turn = journal.pacing.turn(change.cost(place), pacing::now());
-    if turn == Turn::Now
-        && let Err(failure) = change.check(place).await
-    {
-        return Turn::Later(failure.message);
+    let turn = match change.cost(place) {
+        Cost::Restart if journal.is_repeating() => journal.pacing.turn_after_gap(pacing::now()),
+        cost => journal.pacing.turn(cost, pacing::now()),
+    };
+    if turn != Turn::Now {
+        return turn;
     }
-    turn
+    match change.delay(place) {
+        Ok(None) => Turn::Now,
+        Ok(Some(delay)) => Turn::Later(delay.to_string()),
+        Err(failure) => Turn::Later(failure.message),
+    }
 }
 
 /// What the job learns from the status of its node.

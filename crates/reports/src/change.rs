@@ -219,47 +219,6 @@ impl Report for Renamed {
     }
 }
 
-/// Report of `host take-over`.
-#[derive(Serialize, Clone, PartialEq, Debug)]
-pub struct TakenOver {
-    /// The names of the hosts and records that are ordinary ones now.
-    pub names: Vec<String>,
-    /// The resolver that they have followed.
-    #[serde(skip)]
-    pub source: String,
-    /// Whether the machine of that resolver disables their entries by itself.
-    pub disables_entries: bool,
-    #[serde(flatten)]
-    pub done: CommitInfo,
-}
-
-impl Report for TakenOver {
-    const CSV: Csv = Csv::Change(&["names"]);
-
-    fn table(&self, page: Page) -> String {
-        let Self {
-            names,
-            source,
-            disables_entries,
-            done,
-        } = self;
-        let next = if *disables_entries {
-            format!(
-                "The entry in {source} is disabled for you, as soon as its node has this change."
-            )
-        } else {
-            format!(
-                "Remove the entry from {source}, but keep other names of its line: it answers beside the cluster's."
-            )
-        };
-        format!(
-            "took over {}{}{next}\n",
-            page.letters(&names.join(", ")),
-            done.tail(page)
-        )
-    }
-}
-
 /// Report of `host add` and `host update`. In JSON, the fields of the host and the commit are on one level.
 #[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Changed {

@@ -56,8 +56,8 @@ fn the_image_moves_the_lines_of_pi_hole_but_none_that_needs_a_new_container() {
         "{IN_IMAGE} host get home.example.org -f json | grep resolver:movable"
     ));
     host.fails(
-        &format!("{IN_IMAGE} host update tv.lan --ip 192.168.1.17 --move"),
-        &["cannot move", "its container needs a restart"],
+        &format!("{IN_IMAGE} host update tv.lan --ip 192.168.1.17"),
+        &["cannot be disabled", "its container needs a restart"],
     );
 
     host.run(&format!(

@@ -132,7 +132,7 @@ fn kept_records_can_be_followed_and_edited_again() {
     answers(&machine, "wiki.apps.lan", "192.168.1.19");
     // Some versions of dnsmasq would prefer this rule to the one that leads to the node.
     machine.until(
-        r"grep -x '# moved to router-hosts: server=/\*.apps.lan/' /etc/dnsmasq.d/local-names.conf",
+        r"grep -x '#server=/\*.apps.lan/ # router-hosts [0-9]*: .*' /etc/dnsmasq.d/local-names.conf",
     );
 }
 

@@ -42,41 +42,6 @@ touch /etc/init.d/odhcpd
 /etc/init.d/dnsmasq restart";
 
 #[test]
-fn hosts_follow_static_leases_but_not_a_deletion_that_may_be_a_reset() {
-    let machine = Machine::boot();
-    machine.run(OPENWRT);
-    machine.run(&format!(
-        r"{SECTIONS}
-        printf '%s\n' 'config host' 'option name cam' 'option mac 00:00:5e:00:53:02' 'option ip 192.168.1.9' >>/etc/config/dhcp
-        echo dhcp-host=00:00:5e:00:53:03,192.168.1.10,moved >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart
-        {INIT} --connect --entries read-only; router-hosts dns follow --off
-        sed -i /^dhcp-host=/d /etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
-    ));
-    let edit = |script: &str| {
-        machine.run(&format!(
-            "sed -i '{script}' /etc/config/dhcp; /etc/init.d/dnsmasq restart"
-        ))
-    };
-    let until_answers = |expected: &str| {
-        machine.until(&format!(
-            "dig @127.0.0.1 +short tv.home cam.home moved.home | xargs | grep -x '{expected}'"
-        ));
-    };
-    machine.until("grep -r 53:01 /etc/router-hosts/data/STATIC_LEASES");
-    edit("s/1.7$/1.17/");
-    until_answers("192.168.1.17 192.168.1.9 192.168.1.10");
-    machine.until("grep -rF 1.17 /etc/router-hosts/data/STATIC_LEASES");
-
-    machine.run("/etc/init.d/router-hosts stop");
-    edit("/1.17$/ { s/17$/27/; q }");
-    machine.run("/etc/init.d/router-hosts restart");
-    until_answers("192.168.1.27 192.168.1.9 192.168.1.10");
-
-    edit("/^config host/,$d");
-    until_answers("192.168.1.9 192.168.1.10");
-}
-
-#[test]
 fn after_a_restore_the_package_advises_a_rejoin_only_if_the_others_can_have_a_quorum() {
     let machine = Machine::boot();
     let postinst = include_str!("../../../dist/openwrt/postinst");

@@ -1,4 +1,4 @@
-//! With consent, the job on a resolver's machine disables the entries whose names were edited in the cluster.
+//! The job on a resolver's machine disables the entries whose names were edited in the cluster.
 
 use super::resolver::{Resolver, with_each_resolver};
 use super::{
@@ -15,7 +15,7 @@ const ENTRIES: &str = "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan \
 const HOME: &str = "/etc/dnsmasq.d/home.conf";
 
 /// Prints the disabled lines of its input files.
-const DISABLED: &str = "sed -n 's/^# moved to router-hosts: //p'";
+const DISABLED: &str = r"sed -n 's/^#\(.*\) # router-hosts [0-9]*: .*/\1/p'";
 
 with_each_resolver!(an_edit_disables_its_whole_group_and_a_removal_enables_nothing);
 
@@ -24,7 +24,7 @@ fn an_edit_disables_its_whole_group_and_a_removal_enables_nothing(resolver: Reso
     let a = resolver.machine(&switch, "a", 11);
     resolver.deploy(&a, ENTRIES);
     let file = resolver.file();
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
 
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     let names = "nas.lan files.lan wiki.apps.lan tv.lan";
@@ -50,7 +50,7 @@ fn a_moved_wildcard_is_answered_without_the_node_and_after_leaving(resolver: Res
     let switch = Switch::boot();
     let a = resolver.machine(&switch, "a", 11);
     resolver.deploy(&a, ENTRIES);
-    consent(&a, "apps.lan");
+    form_and_follow(&a, "apps.lan");
 
     a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
     let names = "apps.lan wiki.apps.lan tv.lan";
@@ -75,7 +75,7 @@ fn a_hosts_file_needs_no_restart_and_an_entry_that_keeps_returning_is_left_to_th
     let write = "echo 10.0.0.7 nas.lan >/etc/new; mv /etc/new /etc/names";
     a.run(write);
     deploy(&a, "addn-hosts=/etc/names");
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
 
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     for _ in 0..5 {
@@ -98,7 +98,7 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     let old_options = "address=/apps.lan/10.0.0.9";
     a.run(old_hosts);
     deploy(&a, old_options);
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
     a.run("router-hosts dns connect --apply; grep '^192.168.1.11 a' /etc/hosts");
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
@@ -113,7 +113,7 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     deploy(&a, old_options);
     until_problem(&a, "FOLLOW_OUTDATED", "only just returned");
     a.run("systemctl restart router-hosts-edits");
-    until_problem(&a, "FOLLOW_OLD_COPY", "set the name by command");
+    until_problem(&a, "FOLLOW_OLD_COPY", "enable it or type it again");
     until_addresses(&a, names, "10.0.0.17 10.0.0.19");
     let log = a.run("cat /var/lib/log");
     assert!(!log.contains("taken back"), "{log}");
@@ -133,8 +133,8 @@ fn a_resolver_that_does_not_start_gets_its_files_back_and_no_second_attempt() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, ENTRIES);
-    consent(&a, "nas.lan");
-    a.run("echo 'moved to router-hosts' >/run/dnsmasq-rejects");
+    form_and_follow(&a, "nas.lan");
+    a.run("echo 'to enable it' >/run/dnsmasq-rejects");
     fails_once(&a, "dnsmasq.service failed");
 
     // An edit of the settings may be the repair.
@@ -149,11 +149,11 @@ fn a_resolver_that_stays_silent_gets_its_files_back() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, ENTRIES);
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
     a.run(&format!(
         r#"cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
         printf '%s\n' '#!/bin/sh' 'rm -f /etc/dnsmasq.d/mute' \
-            '! grep -q moved {HOME} || echo except-interface=lo >/etc/dnsmasq.d/mute' 'exec stub "$@"' >/run/tools/systemctl
+            '! grep -q enable {HOME} || echo except-interface=lo >/etc/dnsmasq.d/mute' 'exec stub "$@"' >/run/tools/systemctl
         chmod +x /run/tools/systemctl"#
     ));
     fails_once(&a, "stays silent");
@@ -172,19 +172,97 @@ fn fails_once(machine: &Machine, reason: &str) {
 }
 
 #[test]
+fn unbound_loses_an_entry_without_a_restart_and_keeps_the_names_of_a_script() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    Resolver::Unbound.deploy(&a, ENTRIES);
+    form_and_follow(&a, "nas.lan");
+    a.run("unbound-control local_data vm1.lan A 10.0.0.31");
+
+    // A restart would fail with this draft.
+    a.run(
+        "echo no-such-option: >/etc/unbound/unbound.conf.d/draft.conf
+        router-hosts host update nas.lan --ip 10.0.0.17 --move
+        router-hosts host update apps.lan --ip 10.0.0.19 --move",
+    );
+    let names = "nas.lan files.lan wiki.apps.lan tv.lan vm1.lan";
+    until_addresses(
+        &a,
+        names,
+        "10.0.0.17 10.0.0.17 10.0.0.19 10.0.0.8 10.0.0.31",
+    );
+    assert_eq!(a.restarts(), "");
+}
+
+#[test]
+fn the_status_names_what_only_the_running_unbound_has() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    let b = with_dnsmasq(&switch, "b", 12);
+    Resolver::Unbound.deploy(&a, ENTRIES);
+    form(&a, &[&b]);
+    allow_edits(&a, "nas.lan");
+    a.run("router-hosts host add pc.lan 10.0.0.5 --wait");
+
+    a.run("unbound-control local_data vm1.lan A 10.0.0.31");
+    until_problem(
+        &a,
+        "FOLLOW_UNSUPPORTED",
+        "vm1.lan (`unbound-control list_local_data`), because",
+    );
+}
+
+#[test]
+fn the_job_does_not_put_a_draft_into_force() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    form_and_follow(&a, "nas.lan");
+
+    a.run(
+        "echo local=/ads.example/ >/etc/dnsmasq.d/draft
+        router-hosts host update nas.lan --ip 10.0.0.17 --move",
+    );
+    until_problem(&a, "FOLLOW_OUTDATED", "changes in /etc/dnsmasq.d/draft");
+    until_problem(&a, "FOLLOW_OUTDATED", "or take those changes back");
+    assert_eq!(a.restarts(), "");
+
+    a.run("systemctl restart dnsmasq");
+    until_addresses(&a, "nas.lan", "10.0.0.17");
+}
+
+#[test]
+fn the_job_lets_pi_hole_end_its_own_restart_first() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    let lines = r#"pihole-FTL --config misc.dnsmasq_lines '["host-record=nas.lan,10.0.0.7"]'"#;
+    pihole::install(&a, lines);
+    form_and_follow(&a, "nas.lan");
+    a.run("systemctl stop router-hosts-edits; router-hosts host update nas.lan --ip 10.0.0.17 --move --wait");
+    until_problem(&a, "FOLLOW_OUTDATED", "nas.lan");
+
+    // One start is for the user's edit, and one for that of the job.
+    a.run(
+        r#": >/var/lib/pihole/log
+        pihole-FTL --config dns.cnameRecords '["video.lan,tv.lan"]'; router-hosts dns edits"#,
+    );
+    a.until("router-hosts dns edits; ! grep 10.0.0.7 /etc/pihole/pihole.toml");
+    until_addresses(&a, "nas.lan", "10.0.0.17");
+    assert_eq!(
+        a.run("grep -c 'started, version' /var/lib/pihole/log"),
+        "2\n"
+    );
+    assert_eq!(a.restarts(), "");
+}
+
+#[test]
 fn the_job_waits_for_valid_settings_and_for_a_command_and_leaves_a_read_only_file() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     a.run("echo 10.0.0.6 radio.lan >/etc/fixed; mount -o bind,ro /etc/fixed /etc/fixed");
     deploy(&a, &format!("{ENTRIES} addn-hosts=/etc/fixed"));
-    consent(&a, "nas.lan");
-    a.fails(
-        "router-hosts host update radio.lan --ip 10.0.0.16 --move",
-        &["cannot move", "/etc/fixed is read-only"],
-    );
-    a.run(
-        "router-hosts host take-over radio.lan; router-hosts host update radio.lan --ip 10.0.0.16",
-    );
+    form_and_follow(&a, "nas.lan");
+    a.run("router-hosts host update radio.lan --ip 10.0.0.16 --move");
     until_problem(&a, "FOLLOW_OUTDATED", "/etc/fixed is read-only");
 
     a.run("echo no-such-option >/etc/dnsmasq.d/draft; router-hosts host update nas.lan --ip 10.0.0.17 --move");
@@ -208,7 +286,7 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
     a.run("for n in $(seq 40); do echo 10.0.1.$n h$n.lan; done >/etc/names");
     a.run("for n in $(seq 40); do echo cname=c$n.lan,h$n.lan; echo address=/h$n.lan/10.0.1.$n; done >/etc/dnsmasq.d/names");
     deploy(&a, "addn-hosts=/etc/names");
-    consent(&a, "h1.lan");
+    form_and_follow(&a, "h1.lan");
     a.run("systemctl stop router-hosts-edits");
 
     let mut number = 0;
@@ -216,9 +294,8 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
         for count in 1.. {
             number += 1;
             let new = format!("10.0.2.{number}");
-            // Without its journal, the job does not wait 10 s after the last restart.
             a.run(&format!(
-                "rm -f /etc/router-hosts/migration/edits.json; router-hosts host update h{number}.lan --ip {new} --move --wait"
+                "router-hosts host update h{number}.lan --ip {new} --move --wait"
             ));
             // A run does nothing until the node has listed the entries as outdated.
             a.until(&format!(
@@ -251,7 +328,7 @@ fn after_a_kill_a_failed_restart_takes_the_entries_and_the_lines_back() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, ENTRIES);
-    consent(&a, "apps.lan");
+    form_and_follow(&a, "apps.lan");
     let files = format!("cat {HOME} /etc/dnsmasq.d/router-hosts-connect.conf");
     let original = a.run(&files);
     a.run(
@@ -274,7 +351,7 @@ fn a_change_is_repeated_if_the_resolver_crashes_with_its_earlier_files_too() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, ENTRIES);
-    consent(&a, "apps.lan");
+    form_and_follow(&a, "apps.lan");
     a.run(
         r#"systemctl stop router-hosts-edits
         cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
@@ -301,7 +378,7 @@ fn a_pi_hole_that_does_not_start_gets_its_files_back() {
         chmod 755 /run/fault
         pihole-FTL --config misc.dnsmasq_lines '["conf-script=/run/fault", "address=/apps.lan/10.0.0.9", "host-record=tv.lan,10.0.0.8"]'"#,
     );
-    consent(&a, "apps.lan");
+    form_and_follow(&a, "apps.lan");
     let files = "pihole-FTL --config misc.dnsmasq_lines; cat /etc/pihole/lines.router-hosts";
     let original = a.run(files);
     a.run("systemctl stop router-hosts-edits; router-hosts host update apps.lan --ip 10.0.0.19 --move");
@@ -325,10 +402,10 @@ fn an_entry_in_a_block_list_is_followed_but_cannot_move(resolver: Resolver) {
         "{{ printf %s '{entry}'; seq -f '# %070.0f' 70000; }} >/etc/large"
     ));
     resolver.deploy(&a, "host-record=nas.lan,10.0.0.7 conf-file=/etc/large");
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
     a.fails(
-        "router-hosts host update radio.lan --ip 10.0.0.16 --move",
-        &["cannot move", "too large"],
+        "router-hosts host update radio.lan --ip 10.0.0.16",
+        &["cannot be disabled", "too large"],
     );
 }
 
@@ -389,8 +466,8 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
         until_movable(&a, name);
     }
     for (name, why) in [("radio.home", "options"), ("addon.home", "generated")] {
-        let update = format!("router-hosts host update {name} --ip 192.168.1.30 --move");
-        a.fails(&update, &["cannot move", why]);
+        let update = format!("router-hosts host update {name} --ip 192.168.1.30");
+        a.fails(&update, &["cannot be disabled", why]);
     }
 
     a.run(
@@ -430,7 +507,7 @@ fn on_openwrt_a_wildcard_for_the_whole_domain_moves_beside_generated_hosts() {
         echo 192.168.1.5 addon.lan >/tmp/hosts/addon
         echo no-resolv >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart",
     );
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
     a.run("router-hosts record update '*.lan' A 192.168.1.16 --move");
     let names = "wiki.lan nas.lan addon.lan";
     until_addresses(&a, names, "192.168.1.16 192.168.1.8 192.168.1.5");
@@ -446,7 +523,7 @@ fn a_boot_with_cloud_init_does_not_bring_a_moved_entry_back() {
             tee /run/template >/etc/hosts
         systemctl restart dnsmasq",
     );
-    consent(&a, "nas.lan");
+    form_and_follow(&a, "nas.lan");
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     until_disabled(&a, "nas.lan");
 
@@ -459,12 +536,12 @@ fn a_boot_with_cloud_init_does_not_bring_a_moved_entry_back() {
 
 /// Forms a cluster of one, and calls [`allow_edits`].
 #[track_caller]
-fn consent(machine: &Machine, name: &str) {
+fn form_and_follow(machine: &Machine, name: &str) {
     form(machine, &[]);
     allow_edits(machine, name);
 }
 
-/// Follows the resolver with consent, and waits until `name` can move. It forgets the restarts so far.
+/// Follows the resolver, and waits until `name` can move. It forgets the restarts so far.
 #[track_caller]
 pub(super) fn allow_edits(machine: &Machine, name: &str) {
     machine.run("router-hosts dns follow --entries follow");

@@ -1,4 +1,4 @@
-//! The lines that a dnsmasq needs for wildcards stay current with consent, and the status names them without it.
+//! The lines that a dnsmasq needs for wildcards stay current, and in a read-only resolver the status names them.
 
 use super::job::allow_edits;
 use super::resolver::Resolver;
@@ -16,7 +16,7 @@ const OWN: &str = "host-record=nas.lan,10.0.0.7";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
 #[test]
-fn without_consent_the_status_names_each_stale_line_and_its_remedy_ends_that() {
+fn without_the_job_the_status_names_each_stale_line_and_its_remedy_ends_that() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     form(&a, &[]);
@@ -34,7 +34,7 @@ fn without_consent_the_status_names_each_stale_line_and_its_remedy_ends_that() {
 }
 
 #[test]
-fn with_consent_a_deleted_wildcard_leaves_no_line_that_hides_the_next_entry() {
+fn a_deleted_wildcard_leaves_no_line_that_hides_the_next_entry() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, &format!("{OWN} stop-dns-rebind"));
@@ -191,7 +191,7 @@ fn the_lines_wait_for_a_hung_resolver_and_a_job_that_restarts_it_is_not_absent()
 
     // The service manager kills it only after 60 s.
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
-    a.until("grep moved /etc/dnsmasq.d/home.conf");
+    a.until("grep 'to enable it' /etc/dnsmasq.d/home.conf");
     a.run("router-hosts record add '*.web.lan' A 10.0.0.9");
     let begun = Instant::now();
     while begun.elapsed() < Duration::from_secs(35) {
@@ -205,7 +205,7 @@ fn the_lines_wait_for_a_hung_resolver_and_a_job_that_restarts_it_is_not_absent()
 
 /// Version 0.8 has left the line of a migrated wildcard active, as an import does.
 #[test]
-fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it_with_consent() {
+fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, "address=/apps.lan/10.0.0.9");

@@ -13,7 +13,7 @@ fn in_a_pair_one_question_moves_a_line_of_the_absent_machine_and_continues_alone
     deploy(&a, "address=/apps.lan/b.lan/10.0.0.9 addn-hosts=/etc/fixed");
     form(&a, &[&b]);
     allow_edits(&a, "apps.lan");
-    b.until("router-hosts host delete radio.lan --move 2>&1 | grep 'in /etc/fixed. It cannot move.*read-only'");
+    b.until("router-hosts host delete radio.lan 2>&1 | grep 'in /etc/fixed, or add.*cannot be disabled.*read-only'");
     b.until("router-hosts status -f json | grep -c other_of_pair | grep -x 2");
 
     a.run("systemctl stop router-hosts");

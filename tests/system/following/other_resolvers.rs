@@ -62,8 +62,8 @@ fn a_deleted_entry_of_unbound_ends_in_a_transferred_zone_without_the_node() {
     assert_eq!(addresses(&a, names), "10.0.0.7 10.0.0.8 10.0.0.9");
     a.run("dig @127.0.0.1 -p 5300 lan AXFR | grep ^cam.lan");
 
-    // This release changes no answer, so it leaves the serial of the cluster.
-    a.run("router-hosts host take-over apps.lan");
+    // This move changes no answer, so it leaves the serial of the cluster.
+    a.run("router-hosts host update apps.lan --mac 02:00:00:00:00:09 --move");
     a.until("grep -F '*.apps.lan' /var/lib/unbound/router-hosts-lan.zone");
     a.run("systemctl stop router-hosts");
     Resolver::Unbound.deploy(&a, target);

@@ -1,6 +1,6 @@
 //! The ways into following: the questions of a setup, and a replacement.
 
-use super::consent::has_consent;
+use super::read_only::allows_edits;
 use super::resolver::Resolver;
 use super::{A, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq};
 use crate::support::namespaces::Machine;
@@ -13,7 +13,7 @@ fn a_setup_in_a_terminal_follows_blank_resolvers_without_a_further_question() {
     let shown = typed(&a, "router-hosts init", "\n\n");
     assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
     assert!(shown.contains("and follow its entries?"), "{shown}");
-    assert!(has_consent(&a));
+    assert!(allows_edits(&a));
 
     // The setup says why this entry stays behind.
     let b = with_dnsmasq(&switch, "b", 12);
@@ -61,7 +61,7 @@ fn a_replacement_in_a_terminal_follows_again_and_names_the_lost_dhcp_server() {
         "{shown}"
     );
     assert!(shown.contains(danger), "{shown}");
-    assert!(has_consent(&new));
+    assert!(allows_edits(&new));
     c.until(&format!("({doctor}) | grep '{danger}'"));
 
     deploy(&new, A);

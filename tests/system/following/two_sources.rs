@@ -1,14 +1,15 @@
 //! Two followed resolvers have the same names.
 
 use super::resolver::{Resolver, with_each_resolver};
-use super::{addresses, commits, follow, form, until_addresses, until_no_problem, until_problem};
+use super::{addresses, form, until_addresses, until_no_problem, until_problem};
 use crate::dns_connect::pihole;
+use crate::remedies::Printed;
 use crate::support::Switch;
 
 with_each_resolver!(
-    with_equal_files_each_answers_its_own_and_the_first_is_the_writer,
-    a_renamed_or_moved_entry_ends_with_one_writer,
-    a_cname_that_leaves_its_writer_moves_to_the_other_resolver,
+    with_equal_read_only_files_each_answers_its_own_and_the_last_change_counts,
+    an_entry_moves_between_resolvers_in_either_order,
+    a_cname_that_was_typed_in_two_resolvers_outlasts_its_first_entry,
     two_sites_keep_their_own_address_for_one_name,
     a_deletion_disables_the_copies_of_a_joined_machine,
     a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is,
@@ -26,8 +27,7 @@ fn a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is(resolver: R
         &format!("nas.lan ({})", resolver.place(1)),
     );
 
-    a.run("router-hosts dns follow --entries read-only");
-    until_no_problem(&a, "FOLLOW_REPEATED");
+    Printed::of("FollowRepeated", "repeats nas.lan", &[&a]).ends_it();
     resolver.deploy(&a, "");
     until_addresses(&a, "nas.lan", "");
 }
@@ -53,7 +53,7 @@ fn a_zone_file_that_only_one_resolver_has_is_reported() {
     until_problem(&b, "FOLLOW_UNSUPPORTED", place);
 }
 
-fn with_equal_files_each_answers_its_own_and_the_first_is_the_writer(resolver: Resolver) {
+fn with_equal_read_only_files_each_answers_its_own_and_the_last_change_counts(resolver: Resolver) {
     let switch = Switch::boot();
     let [a, b, c] = [("a", 11), ("b", 12), ("c", 13)]
         .map(|(name, number)| resolver.machine(&switch, name, number));
@@ -62,91 +62,96 @@ fn with_equal_files_each_answers_its_own_and_the_first_is_the_writer(resolver: R
     resolver.deploy(&a, &file(7, tv));
     resolver.deploy(&b, &file(7, tv));
     form(&a, &[&b, &c]);
-    follow(&a);
-    until_addresses(&c, "nas.lan", "10.0.0.7");
-    follow(&b);
-
-    // First at the writer, and then the reverse.
-    for (first, second, old, new) in [(&a, &b, 7, 8), (&b, &a, 8, 9)] {
-        resolver.deploy(first, &file(new, tv));
-        until_problem(
-            &c,
-            "FOLLOW_CONFLICT",
-            &format!("resolver on b has nas.lan ({})", resolver.place(1)),
-        );
-        until_addresses(first, "nas.lan", &format!("10.0.0.{new}"));
-        until_addresses(second, "nas.lan", &format!("10.0.0.{old}"));
-        until_addresses(&c, "nas.lan", &addresses(&a, "nas.lan"));
-        c.until("router-hosts status -f table | grep ^healthy");
-        resolver.deploy(second, &file(new, tv));
-        until_addresses(&c, "nas.lan", &format!("10.0.0.{new}"));
-        until_no_problem(&c, "FOLLOW_CONFLICT");
-    }
-    assert_eq!((commits(&c, "a"), commits(&c, "b")), (3, 0));
-
-    // A name that leaves only its writer moves to the other resolver, and ends with the second edit.
-    resolver.deploy(&a, &file(9, ""));
-    c.until("router-hosts host get tv.lan | grep applied-by:resolver=b");
-    until_addresses(&a, "tv.lan", "10.0.0.5");
-    resolver.deploy(&b, &file(9, ""));
-    for machine in [&a, &b, &c] {
-        until_addresses(machine, "tv.lan", "");
-    }
-    assert_eq!((commits(&c, "a"), commits(&c, "b")), (4, 2));
-}
-
-fn a_renamed_or_moved_entry_ends_with_one_writer(resolver: Resolver) {
-    let switch = Switch::boot();
-    let [a, b, c] = [("a", 11), ("b", 12), ("c", 13)]
-        .map(|(name, number)| resolver.machine(&switch, name, number));
-    let entry = |name: &str| format!("host-record={name},10.0.0.5");
-    form(&a, &[&b, &c]);
     for machine in [&a, &b] {
-        resolver.deploy(machine, &entry("one.lan"));
         machine.run("router-hosts dns follow --entries read-only");
     }
 
-    // First at the writer, and then the reverse.
-    let all_commits = || commits(&c, "a") + commits(&c, "b");
-    for (first, second, old, new) in [
-        (&a, &b, "one.lan", "two.lan"),
-        (&b, &a, "two.lan", "three.lan"),
-    ] {
-        let names = format!("{old} {new}");
-        for (machine, expected) in [(first, "10.0.0.5 10.0.0.5"), (second, "10.0.0.5")] {
-            let before = all_commits();
-            resolver.deploy(machine, &entry(new));
-            until_addresses(&c, &names, expected);
-            assert!(all_commits() <= before + 2);
-        }
-        for machine in [&a, &b, &c] {
-            until_addresses(machine, old, "");
-        }
+    // First at the home of the name, and then the reverse.
+    for (first, (second, name), old, new) in [(&a, (&b, "b"), 7, 8), (&b, (&a, "a"), 8, 9)] {
+        resolver.deploy(first, &file(new, tv));
+        let entry = format!(
+            "on {name} still has an outdated entry for nas.lan ({})",
+            resolver.place(1)
+        );
+        until_problem(&c, "FOLLOW_OUTDATED", &entry);
+        until_addresses(first, "nas.lan", &format!("10.0.0.{new}"));
+        until_addresses(second, "nas.lan", &format!("10.0.0.{old}"));
+        until_addresses(&c, "nas.lan", &format!("10.0.0.{new}"));
+        c.until("router-hosts status -f table | grep ^healthy");
+        resolver.deploy(second, &file(new, tv));
+        until_no_problem(&c, "FOLLOW_OUTDATED");
     }
 
-    // The entry leaves both files. In the one that was not its writer, it then returns as an old copy.
-    resolver.deploy(&a, "");
-    a.until(r#"grep -q '"given_up":{[^}]*three.lan' /var/lib/router-hosts/FOLLOWING/*.json"#);
-    resolver.deploy(&b, "");
-    until_addresses(&c, "three.lan", "");
-    resolver.deploy(&a, &entry("three.lan"));
-    until_problem(&a, "FOLLOW_REMOVED", "three.lan");
-    assert_eq!(addresses(&c, "three.lan"), "");
-
-    resolver.deploy(&a, "host-record=three.lan,10.0.0.6");
-    c.until("router-hosts host get three.lan | grep applied-by:resolver=a");
-    until_addresses(&b, "three.lan", "10.0.0.6");
+    // A duplicate from the setup does not outlive a deletion at the home.
+    resolver.deploy(&a, &file(9, ""));
+    until_addresses(&c, "tv.lan", "");
+    until_problem(
+        &c,
+        "FOLLOW_OUTDATED",
+        "on b still has an outdated entry for tv.lan",
+    );
+    resolver.deploy(&b, &file(9, ""));
+    until_no_problem(&c, "FOLLOW_OUTDATED");
+    for machine in [&a, &b] {
+        until_addresses(machine, "nas.lan tv.lan", "10.0.0.9");
+    }
 }
 
-fn a_cname_that_leaves_its_writer_moves_to_the_other_resolver(resolver: Resolver) {
+fn an_entry_moves_between_resolvers_in_either_order(resolver: Resolver) {
+    let switch = Switch::boot();
+    let [a, b] =
+        [("a", 11), ("b", 12)].map(|(name, number)| resolver.machine(&switch, name, number));
+    let nas = "host-record=nas.lan,10.0.0.7";
+    resolver.deploy(&a, nas);
+    form(&a, &[&b]);
+    for machine in [&a, &b] {
+        machine.run("router-hosts dns follow");
+    }
+
+    // Paste, and then cut.
+    resolver.deploy(&b, nas);
+    a.until("router-hosts host get nas.lan | grep typed-in:resolver=b");
+    resolver.deploy(&a, "");
+    a.until("router-hosts host get nas.lan | grep applied-by:resolver=b");
+    until_addresses(&a, "nas.lan", "10.0.0.7");
+
+    // Cut, and then paste.
+    resolver.deploy(&b, "");
+    until_addresses(&a, "nas.lan", "");
+    resolver.deploy(&a, nas);
+    until_addresses(&b, "nas.lan", "10.0.0.7");
+
+    // Cut, and paste before the cluster has the deletion.
+    for (from, to, name) in [(&a, &b, "b"), (&b, &a, "a")] {
+        resolver.deploy(from, "");
+        resolver.deploy(to, nas);
+        a.until(&format!(
+            "router-hosts host get nas.lan | grep applied-by:resolver={name}"
+        ));
+    }
+
+    // A deletion of the second entry alone says where the name lives.
+    resolver.deploy(&b, nas);
+    a.until("router-hosts host get nas.lan | grep typed-in:resolver=b");
+    resolver.deploy(&b, "");
+    until_problem(&b, "FOLLOW_NAME_STAYS", "lives in the resolver on a");
+    resolver.deploy(&a, "");
+    until_addresses(&b, "nas.lan", "");
+    until_no_problem(&b, "FOLLOW_NAME_STAYS");
+}
+
+fn a_cname_that_was_typed_in_two_resolvers_outlasts_its_first_entry(resolver: Resolver) {
     let switch = Switch::boot();
     let [a, b] =
         [("a", 11), ("b", 12)].map(|(name, number)| resolver.machine(&switch, name, number));
     form(&a, &[&b]);
     for machine in [&a, &b] {
-        resolver.deploy(machine, super::A);
         machine.run("router-hosts dns follow --entries read-only");
     }
+    resolver.deploy(&a, super::A);
+    b.until("router-hosts host get nas.lan | grep applied-by:resolver=a");
+    resolver.deploy(&b, super::A);
+    b.until("router-hosts host get nas.lan | grep typed-in:resolver=b");
     resolver.deploy(&a, &super::A.replace("cname=files.lan,nas.lan", ""));
     a.until("router-hosts host get files.lan | grep applied-by:resolver=b");
 }

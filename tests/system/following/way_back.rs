@@ -1,7 +1,7 @@
 //! A name that has left its resolver returns to it.
 
-use super::{A, deploy, form, until_addresses, until_no_problem, until_problem, with_dnsmasq};
-use crate::remedies::Printed;
+use super::resolver::Resolver;
+use super::{A, deploy, form, until_addresses, until_problem, with_dnsmasq};
 use crate::support::Switch;
 
 #[test]
@@ -17,30 +17,53 @@ fn the_names_of_a_removed_node_go_to_the_resolver_that_gets_its_files_later() {
     a.until("router-hosts host update tv.lan --comment mine");
 
     deploy(&a, &format!("{A} host-record=tv.lan,10.0.0.5"));
-    until_problem(
-        &a,
-        "FOLLOW_REPEATED",
-        "tv.lan (/etc/dnsmasq.d/home.conf:4) from",
-    );
-    a.until("router-hosts host get nas.lan | grep applied-by:resolver=a");
+    for name in ["nas.lan", "tv.lan"] {
+        a.until(&format!(
+            "router-hosts host get {name} | grep applied-by:resolver=a"
+        ));
+    }
+    a.run("router-hosts host get tv.lan | grep mine");
     deploy(&a, "");
-    until_addresses(&a, "nas.lan files.lan wiki.apps.lan tv.lan", "10.0.0.5");
-    until_no_problem(&a, "FOLLOW_REPEATED");
+    until_addresses(&a, "nas.lan files.lan wiki.apps.lan tv.lan", "");
 }
 
 #[test]
-fn the_remedy_for_a_repeated_entry_gives_the_name_back_to_the_resolver() {
+fn an_entry_that_is_loaded_after_an_edit_elsewhere_is_the_last_edit() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    Resolver::Unbound.deploy(&a, "host-record=nas.lan,10.0.0.7");
+    form(&a, &[]);
+    a.run("router-hosts dns follow; router-hosts host add tv.lan 10.0.0.1");
+
+    let entry = Resolver::Unbound.text("host-record=tv.lan,10.0.0.3");
+    let file = Resolver::Unbound.file();
+    a.run(&format!("cat >>{file} <<'END'\n{entry}END"));
+    until_problem(&a, "FOLLOW_WAITING", "tv.lan");
+    a.run("router-hosts host update tv.lan --ip 10.0.0.2; systemctl restart unbound");
+    a.until("router-hosts host get tv.lan | grep 10.0.0.3");
+}
+
+#[test]
+fn an_enabled_line_counts_and_a_deployment_of_the_same_line_does_not() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
-    deploy(&a, A);
+    let nas = "host-record=nas.lan,10.0.0.7";
+    deploy(&a, nas);
     form(&a, &[]);
-    a.run("router-hosts dns follow --entries read-only; router-hosts host take-over nas.lan");
+    a.run("router-hosts dns follow");
+    a.until("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    let until_disabled = || {
+        a.until("grep '^#host-record' /etc/dnsmasq.d/home.conf");
+        a.until(r#"grep '"disabled":{"nas.lan' /var/lib/router-hosts/FOLLOWING/*.json"#);
+        until_addresses(&a, "nas.lan", "10.0.0.17");
+    };
+    until_disabled();
 
-    Printed::of("FollowRepeated", "repeats nas.lan", &[&a]).ends_it();
-    deploy(&a, "address=/apps.lan/10.0.0.9");
-    until_addresses(&a, "nas.lan files.lan", "");
+    deploy(&a, nas);
+    until_problem(&a, "FOLLOW_OLD_COPY", "nas.lan");
+    until_disabled();
 
-    // The request is carried out once.
-    a.run("router-hosts host take-over apps.lan; systemctl restart router-hosts");
-    until_problem(&a, "FOLLOW_REPEATED", "repeats apps.lan");
+    a.run("sed -i 's/^#//' /etc/dnsmasq.d/home.conf; systemctl restart dnsmasq");
+    a.until("router-hosts host get nas.lan | grep applied-by:resolver=a");
+    until_addresses(&a, "nas.lan", "10.0.0.7");
 }

@@ -105,7 +105,12 @@ fn weight(model: &Model, step: Step) -> usize {
         Step::On(_, Act::Follow | Act::Allow) if !model.following.has_begun => 1,
         Step::On(_, Act::Restore) => 90,
         Step::On(_, Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 25,
-        Step::On(_, Act::Redeploy | Act::LoadBackup) => 40,
+        Step::On(_, Act::Redeploy | Act::LoadBackup | Act::Enable(_)) => 40,
+        Step::Edit(name) | Step::Withdraw(name) if model.following.waits(name) => 60,
+        Step::On(
+            _,
+            Act::Paste(_) | Act::PasteAndCut(_) | Act::CutAndPaste(_) | Act::ChangeTwice(_),
+        ) => 6,
         // The other resolver may then be down.
         Step::Edit(_) | Step::Withdraw(_) if !model.faults.is_empty() => 20,
         Step::On(_, Act::Unfollow | Act::Allow | Act::Deploy(Some(_))) | Step::Withdraw(_) => 6,

@@ -1,19 +1,18 @@
 //! Names that the owner edits in the files of the resolvers, as docs/start/follow.md describes.
 //!
-//! The oracle is a map from each name to its last edit. With consent, a resolver disables the entries that differ from it.
-//! Without, it may differ only while the status names the entry, and the owner then does what the status says.
+//! The oracle is what the owner wants: a map from each name to what a person has last entered. Each resolver must give
+//! these answers. An entry that differs is disabled, or else the status names it, and the owner deletes it.
 
 mod acts;
-mod consent;
+mod editing;
 mod expected;
 mod files;
 mod invariants;
-mod last_edits;
 mod oracle;
 mod owner;
-mod permitted;
+mod possible;
 
 pub(crate) use acts::{Act, LEASE, Source, is_typed, kind_of, steps};
+pub(crate) use editing::Following;
 pub(crate) use invariants::is_about_following;
-pub(crate) use last_edits::LastEdits;
-pub(crate) use oracle::Following;
+pub(crate) use oracle::LastEdits;

@@ -1,13 +1,11 @@
 //! The real household, and how its faults are caused and repaired.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::device::Device;
-use super::following::Source;
 use super::machine::Machine;
 use super::model::{Group, Model};
 use super::network::{self, INTERNET, Phone, firewall, shell};
@@ -27,9 +25,7 @@ pub(crate) struct House {
     pub(crate) phone: Phone,
     pub(crate) device: Device,
     pub(crate) trouble: Option<Trouble>,
-    /// The resolvers for which the owner has run the status's `dns follow` since the last step.
-    pub(crate) followed_again: BTreeSet<Source>,
-    /// A problem of this step that has asked for `dns connect --apply` on a box with consent.
+    /// A problem of this step that has asked for `dns connect --apply` on a box with `--entries follow`.
     pub(crate) needless_request: Option<String>,
     pub(crate) last_step_ended: Instant,
     /// The revision of the last change of names.
@@ -65,7 +61,6 @@ impl House {
             phone: network::build(shape),
             device: Device::default(),
             trouble: None,
-            followed_again: BTreeSet::new(),
             needless_request: None,
             last_step_ended: Instant::now(),
             revision: 0,

@@ -33,7 +33,7 @@ const LIMIT_SECONDS: u64 = 150;
 pub(crate) const SLACK_SECONDS: u64 = 5;
 /// The boxes notice a change of their upstream server within this time, each at another moment.
 const UPSTREAM_TIME: Duration = Duration::from_secs(59);
-/// Within this time after an edit, a box with consent has restarted its resolver, and has the address back.
+/// Within this time after an edit, a box with `--entries follow` has restarted its resolver, and has the address back.
 const HAND_OVER_TIME: Duration = Duration::from_secs(20);
 /// How long a problem lasts before the owner runs its remedy.
 const PATIENCE: Duration = Duration::from_secs(12);
@@ -116,7 +116,6 @@ impl House {
         ensure(self.model.permits(step), || {
             format!("the model does not permit `{step}` here")
         })?;
-        self.followed_again.clear();
         if self.model.shape == Shape::Routers {
             self.live_with_routers(step)?;
         } else {
@@ -128,7 +127,7 @@ impl House {
         self.note_homes()
     }
 
-    /// With consent, only lost settings and a changed network may need `dns connect --apply`.
+    /// With `--entries follow`, only lost settings and a changed network may need `dns connect --apply`.
     fn has_no_needless_request(&mut self, step: Step) -> Result<(), String> {
         let Some(text) = self.needless_request.take() else {
             return Ok(());
@@ -140,15 +139,15 @@ impl House {
             Step::Repair(Settings(_)) | Step::Renew | Step::Reset | Step::Alter(..)
         );
         ensure(lacks_settings || is_cause, || {
-            format!("{DEGRADED}: despite consent, the status has had {text}")
+            format!("{DEGRADED}: despite `--entries follow`, the status has had {text}")
         })
     }
 
     fn live_with_virtual_address(&mut self, step: Step) -> Result<(), String> {
         // virtual-ip.md, "Limits": a box that gets the address behind a firewall can keep it for a minute.
-        let has_consent = |place| self.model.has_consent(Source::Node(place));
+        let allows_edits = |place| self.model.allows_edits(Source::Node(place));
         if let Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _) = step
-            && self.model.members().any(has_consent)
+            && self.model.members().any(allows_edits)
         {
             thread::sleep(HAND_OVER_TIME.saturating_sub(self.last_step_ended.elapsed()));
         }
@@ -477,7 +476,7 @@ impl House {
                 true if model.faults.is_empty() => {
                     let mut problems = list(&status["problems"]).iter();
                     status["verdict"] == "healthy"
-                        && problems.all(|problem| self.is_expected(&problem["text"]))
+                        && problems.all(|problem| self.is_expected(problem))
                         && model.majority.iter().all(votes)
                 }
                 true => {
@@ -499,10 +498,8 @@ impl House {
     }
 
     /// Whether a warning is right in a house without a fault.
-    fn is_expected(&self, text: &Value) -> bool {
-        self.is_about_waiting(text)
-            || self.is_about_unfollowed(text)
-            || self.is_about_old_copy(text)
+    fn is_expected(&self, warning: &Value) -> bool {
+        self.is_about_waiting(&warning["text"]) || self.is_about_old_copy(warning)
     }
 
     fn is_about_waiting(&self, text: &Value) -> bool {
@@ -524,7 +521,7 @@ impl House {
         let report = self.on(0).output("router-hosts doctor").json;
         let is_warning = |it: &&Value| it["level"] == "problem" || it["level"] == "warning";
         let mut warnings = list(&report["todo"]).iter().filter(is_warning);
-        let is_fine = warnings.all(|warning| self.is_expected(&warning["text"]));
+        let is_fine = warnings.all(|warning| self.is_expected(warning));
         let critical = match self.model.shape {
             // The only box in Paris.
             Shape::Sites => 1,

@@ -88,13 +88,7 @@ pub(crate) struct Entry {
 }
 
 impl Model {
-    pub(crate) fn new(
-        Setup {
-            shape,
-            is_following,
-            consent,
-        }: Setup,
-    ) -> Self {
+    pub(crate) fn new(Setup { shape, following }: Setup) -> Self {
         let first = BoxState {
             generation: 1,
             alterations: BTreeSet::new(),
@@ -137,8 +131,8 @@ impl Model {
         if shape == Shape::Unbound {
             model.apply(Add(PUBLIC_HOST));
         }
-        if is_following {
-            model.begin_with_following(consent);
+        if let Some(mode) = following {
+            model.begin_with_following(mode);
         }
         model.undone = None;
         model
@@ -311,7 +305,8 @@ impl Model {
             Begin(Node(it)) => is_other(it) || first == Keepalived(it),
             Begin(Resolver(it)) => is_other(it),
             Begin(Internet) | Add(_) | Change(_) | Delete(_) => true,
-            On(_, Act::Type(_) | Act::Change(_) | Act::Delete(_)) => true,
+            On(_, Act::Type(_) | Act::Change(_) | Act::ChangeTwice(_) | Act::Delete(_)) => true,
+            On(_, Act::Retype(_) | Act::Enable(_) | Act::Paste(_)) => true,
             _ => false,
         }
     }
@@ -335,7 +330,7 @@ impl Model {
         let before = self.data.names.clone();
         let was_member = Vec::from_iter(self.boxes.iter().map(|state| state.is_member));
         let names = &mut self.data.names;
-        self.number = self.number % 250 + 1;
+        self.number = self.number % 240 + 1;
         let number = self.number;
         match step {
             Add(name) => {

@@ -35,17 +35,17 @@ pub(crate) enum Shape {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Setup {
     pub(crate) shape: Shape,
-    /// Whether each resolver is followed from the start.
-    pub(crate) is_following: bool,
-    pub(crate) consent: Consent,
+    /// How the resolvers are followed from the start.
+    pub(crate) following: Option<Mode>,
 }
 
-/// The resolvers that are followed with `--entries follow`.
+/// The value of `--entries`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Consent {
-    None,
-    First,
-    All,
+pub(crate) enum Mode {
+    Follow,
+    /// Only the first resolver is not read-only.
+    Mixed,
+    ReadOnly,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -338,13 +338,13 @@ impl fmt::Display for Shape {
 
 impl fmt::Display for Setup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let following = if self.is_following { " following" } else { "" };
-        let consent = match self.consent {
-            Consent::None => "",
-            Consent::First => " with mixed consent",
-            Consent::All => " with consent",
+        let following = match self.following {
+            None => "",
+            Some(Mode::Follow) => " following",
+            Some(Mode::Mixed) => " following mixed",
+            Some(Mode::ReadOnly) => " following read-only",
         };
-        write!(f, "{}{following}{consent}", self.shape)
+        write!(f, "{}{following}", self.shape)
     }
 }
 
@@ -395,16 +395,12 @@ pub(crate) fn parse(text: &str) -> Result<(Setup, Vec<Step>), String> {
     let mut lines = lines.map(str::trim).filter(|it| !it.is_empty());
     let setups = Shape::ALL.map(|shape| {
         let ways = [
-            (false, Consent::None),
-            (true, Consent::None),
-            (true, Consent::First),
-            (true, Consent::All),
+            None,
+            Some(Mode::Follow),
+            Some(Mode::Mixed),
+            Some(Mode::ReadOnly),
         ];
-        ways.map(|(is_following, consent)| Setup {
-            shape,
-            is_following,
-            consent,
-        })
+        ways.map(|following| Setup { shape, following })
     });
     let setup = find(setups.concat(), lines.next().unwrap_or_default())?;
     let steps = lines.map(|line| find(Step::all(), line));

@@ -1,4 +1,4 @@
-//! With its owner's consent, a router with a copy disables the entries that an edit elsewhere has replaced.
+//! A router with a copy disables the entries that an edit elsewhere has replaced.
 
 use super::disturbance::offer_after;
 use super::{END_SESSION, HOME, Router, TYPING, dig, first_node, linux, until, until_answers};
@@ -36,7 +36,7 @@ fn a_name_of_openwrt_lives_where_it_was_last_edited() {
     until_no_problem(&node, "FOLLOW_OUTDATED");
     assert_eq!(router.run("cat /tmp/starts"), "start\n");
     node.run("systemctl stop router-hosts");
-    router.run("uci commit dhcp");
+    router.run("uci commit dhcp; grep -E 'router_hosts_marks .[0-9]+ [0-9]+.$' /etc/config/dhcp");
     router.power_off();
     router.power_on();
     until_addresses(&node, names, answers);
@@ -93,7 +93,7 @@ fn a_router_that_was_off_gives_up_a_static_lease_and_takes_its_name_back() {
 }
 
 #[test]
-fn the_receiver_disables_only_whole_entries_and_only_with_consent() {
+fn the_receiver_disables_only_whole_entries_and_only_if_it_allows_edits() {
     let switch = Switch::boot();
     let node = first_node(&switch);
     let router = Router::boot(&switch, 2);
@@ -144,9 +144,9 @@ fn the_receiver_disables_only_whole_entries_and_only_with_consent() {
 
     assert_eq!(disable(&router, "1:3"), "ok");
     assert_eq!(dig(&node, 2, "tv.lan a.apps.lan"), "10.0.0.7");
-    // Only a further restart must wait.
+    // A restart just before delays nothing.
     let restarted = format!("cut -d. -f1 /proc/uptime >{RUN}/restarted");
-    assert_eq!(disable_after(&router, &restarted, "2:5"), "later");
+    assert_eq!(disable_after(&router, &restarted, "2:5"), rejection);
     assert_eq!(disable_after(&router, &restarted, "1:7,1:8,1:9"), "ok");
     until_addresses(&node, "git.lan radio.lan", "10.0.0.30");
 }
@@ -244,19 +244,16 @@ fn another_linux_disables_lines_and_starts_again_after_a_typed_cname() {
     ));
     super::add_linux(&node, &linux);
     node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
-    node.fails(
-        "router-hosts host delete tv.lan --move",
-        &["--entries follow"],
-    );
+    node.fails("router-hosts host delete tv.lan", &["--entries follow"]);
     linux.run(&format!("touch {HOME}/allow-edits"));
     until_movable(&node, "tv.lan");
-    node.fails("router-hosts host delete made.lan --move", &["generated"]);
+    node.fails("router-hosts host delete made.lan", &["generated"]);
 
     // A hosts file needs no restart. An old file that keeps returning is left to its owner.
     linux.restarts();
     node.run("router-hosts host update tv.lan --ip 10.0.0.17 --move");
     for _ in 0..5 {
-        linux.until("grep -x '# moved to router-hosts: 10.0.0.7 tv.lan' /etc/hosts");
+        linux.until("grep -x '#10.0.0.7 tv.lan # router-hosts [0-9]*: to enable it, remove only the first #' /etc/hosts");
         until_addresses(&node, "tv.lan pc.lan", "10.0.0.17 10.0.0.8");
         linux.run(deploy);
     }
@@ -278,7 +275,7 @@ fn another_linux_disables_lines_and_starts_again_after_a_typed_cname() {
 }
 
 #[test]
-fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
+fn a_later_permission_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
     let switch = Switch::boot();
     let node = first_node(&switch);
     let router = Router::boot(&switch, 2);
@@ -289,10 +286,7 @@ fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
     node.run("router-hosts dns follow --router 192.168.1.2 --entries read-only");
     node.run("router-hosts record add '*.more.lan' A 10.0.0.98");
     until_addresses(&node, "a.more.lan", "10.0.0.98");
-    node.fails(
-        "router-hosts host delete git.lan --move",
-        &["--entries follow"],
-    );
+    node.fails("router-hosts host delete git.lan", &["--entries follow"]);
 
     node.run(&format!(
         "{TYPING} router-hosts dns follow --router 192.168.1.2 --entries follow"

@@ -163,14 +163,14 @@ fn a_script_follows_a_new_router_and_a_second_run_permits_nothing() {
         "{SECTIONS}; echo host-record=tv.lan,10.0.0.7 >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
     ));
     router.trust_at(&node);
-    let consent = "/etc/router-hosts-copy/allow-edits";
+    let allowance = "/etc/router-hosts-copy/allow-edits";
     node.run(&router.add_command());
     node.run("router-hosts host get tv.lan | grep applied-by:resolver=router");
-    router.run(&format!("test -e {consent}"));
+    router.run(&format!("test -e {allowance}"));
 
     node.run(&format!("{} --entries read-only", router.add_command()));
     node.run(&router.add_command());
-    router.run(&format!("test ! -e {consent}"));
+    router.run(&format!("test ! -e {allowance}"));
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
     deploy(&router, "host-record=tv.lan,10.0.0.7");
     until_answers(&node, 11, "tv.lan", "10.0.0.7");
 
-    // The terminal has given the consent to edits, which ends with following.
+    // The terminal has allowed edits, which ends with following.
     let follow = |flags: &str| {
         node.json(&format!(
             "HOME=/root {TYPING} router-hosts dns follow --router 192.168.1.2 {flags}"

@@ -20,7 +20,6 @@ fn a_router_with_a_copy_hands_its_sections_over() {
         other: &other,
     };
     home.reload_without_a_range("/etc/ranges");
-    home.edit_the_lease_of_an_ordinary_host();
     home.edit_entries();
     home.leave(&format!(
         "{TYPING} router-hosts router remove 192.168.1.2 --keep-names"
@@ -46,7 +45,6 @@ fn a_router_with_a_node_hands_its_sections_over() {
         other: &other,
     };
     home.reload_without_a_range("/etc/dnsmasq.conf");
-    home.edit_the_lease_of_an_ordinary_host();
     home.edit_entries();
     home.leave("router-hosts cluster leave --yes --keep-names");
 }
@@ -138,25 +136,6 @@ impl Home<'_> {
         ));
     }
 
-    /// The host follows a new address, as without following, and stays when the user removes the entry.
-    fn edit_the_lease_of_an_ordinary_host(&self) {
-        (self.on_router)(
-            r"printf '%s\n' 'config host fax' 'option name fax' 'option mac 02:00:00:00:00:90' 'option ip 192.168.1.90' \
-                >>/etc/config/dhcp; /etc/init.d/dnsmasq restart",
-        );
-        self.other.until("router-hosts host take-over fax.lan");
-        self.admin.until(&is_observed("192.168.1.90"));
-        self.edit("s/1.90/1.91/");
-        until_answers(self.other, 11, "fax.lan", "192.168.1.91");
-
-        self.admin.until(&is_observed("192.168.1.91"));
-        self.edit("/^config host fax/,$d");
-        self.admin
-            .until(&format!("! {}", is_observed("192.168.1.91")));
-        let host = self.other.json("router-hosts host get fax.lan -f json");
-        assert_eq!(host["disabled"], false);
-    }
-
     fn edit_entries(&self) {
         self.edit("s/1.60/1.61/");
         until_answers(self.other, 11, "pc.lan", "192.168.1.61");
@@ -165,10 +144,10 @@ impl Home<'_> {
         self.until_both_answer(NAMES, ANSWERS);
     }
 
-    /// The router gets static leases that are followed, taken over, and only in the cluster.
+    /// The router gets static leases that are followed, moved, and only in the cluster.
     fn leave(&self, leave: &str) {
         self.other.run(
-            "router-hosts host take-over pc.lan
+            "router-hosts host update pc.lan --ttl 60 --move
             router-hosts host add cam.lan 192.168.1.70 --mac 02:00:00:00:00:70",
         );
         self.until_both_answer("cam.lan", "192.168.1.70");
@@ -224,13 +203,6 @@ impl Home<'_> {
             until_answers(self.other, number, &addresses, expected);
         }
     }
-}
-
-/// A command that succeeds if the node's last look at the static leases has found this address.
-fn is_observed(address: &str) -> String {
-    format!(
-        "grep -rqsF {address} /etc/router-hosts/data/STATIC_LEASES /var/lib/router-hosts/STATIC_LEASES"
-    )
 }
 
 const SECTIONS: &str = r"mkdir -p /etc/config

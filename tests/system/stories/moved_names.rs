@@ -1,4 +1,4 @@
-//! An owner edits each name on whichever machine is at hand. Both resolvers are followed, and get consent: dnsmasq on
+//! An owner edits each name on whichever machine is at hand. Both resolvers are followed, at first read-only: dnsmasq on
 //! attic, which the virtual IP prefers, and Unbound on cellar. A device asks the virtual IP throughout.
 
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ fn a_name_lives_where_it_was_last_edited() {
     let mut home = Home::install(&lan);
 
     let chapters: [(&str, Chapter); _] = [
-        ("an upgrade gives no consent", upgrade_and_give_consent),
+        ("an upgrade allows no edits", upgrade_and_allow_edits),
         ("change, rename and delete", edit_hosts),
         ("wildcards", edit_wildcards),
         ("DHCP", edit_static_lease),
@@ -58,7 +58,7 @@ fn a_name_lives_where_it_was_last_edited() {
     assert!(answers.is_empty(), "{answers:?}");
 }
 
-fn upgrade_and_give_consent(home: &mut Home<'_>) {
+fn upgrade_and_allow_edits(home: &mut Home<'_>) {
     let Home { attic, cellar, .. } = home;
     let files = "sudo find /etc -name home.conf -exec cat {} +";
     let before = [attic.run(files), cellar.run(files)];
@@ -67,14 +67,14 @@ fn upgrade_and_give_consent(home: &mut Home<'_>) {
         until_redundant(machine);
     }
     cellar.fails(&format!("{UPDATE_NAS} -f json"), &["FOLLOWED_NAME"]);
-    cellar.fails(&format!("{UPDATE_NAS} --move"), &["--entries follow"]);
+    cellar.fails(UPDATE_NAS, &["--entries follow"]);
     assert_eq!([attic.run(files), cellar.run(files)], before);
 
     for machine in [&*cellar, attic] {
         machine.run("sudo router-hosts dns follow --entries follow --yes");
         until_redundant(machine);
     }
-    // The job restarts dnsmasq for this line, and waits before the next restart.
+    // The job restarts dnsmasq for this line.
     attic.until(r"sudo journalctl -b -u router-hosts-edits | grep 'renewed.*lab\.lan'");
     cellar.fails(&format!("{UPDATE_NAS} -f json"), &["FOLLOWED_NAME"]);
 }

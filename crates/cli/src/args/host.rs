@@ -52,9 +52,6 @@ pub(crate) enum Host {
     /// Rename a device, with all its addresses and its short alias
     #[command(after_help = RENAME_HELP)]
     Rename(Rename),
-    /// Move a followed name to the cluster, without changing it
-    #[command(after_help = TAKE_OVER_HELP)]
-    TakeOver(TakeOver),
     /// Delete a host
     #[command(after_help = "Examples:
   router-hosts host delete nas.lan --missing-ok
@@ -229,14 +226,6 @@ pub(crate) struct Rename {
     pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TakeOver {
-    /// Name of a host or record, or a wildcard
-    pub(crate) name: RecordName,
-    #[command(flatten)]
-    pub(crate) waits: Waits,
 }
 
 #[derive(Args, Debug)]
@@ -437,14 +426,6 @@ Other aliases, the reservation and DNS records stay as they are.
 
 Example:
   router-hosts host rename tv.lan telly.lan";
-
-const TAKE_OVER_HELP: &str = "\
-The hosts and records of the name become ordinary ones, with their aliases and a wildcard of
-the same address. It also works while the resolver's machine is down. A machine with
-`dns follow --entries follow` disables the entry; otherwise you remove it.
-
-Example:
-  router-hosts host take-over nas.lan";
 
 const UPDATE_HELP: &str = "\
 --add-alias, --remove-alias, --add-tag and --remove-tag keep the other aliases and tags,

@@ -37,11 +37,7 @@ impl Purpose {
                 }
                 Host::Export { read, .. } => Self::of_export(read),
                 Host::Import(import) => Self::of_import(import),
-                Host::Add(_)
-                | Host::Update(_)
-                | Host::Rename(_)
-                | Host::TakeOver(_)
-                | Host::Delete(_) => Self::Change,
+                Host::Add(_) | Host::Update(_) | Host::Rename(_) | Host::Delete(_) => Self::Change,
             },
             Command::Record(command) => match command.as_ref() {
                 Record::List { read, .. } => Self::of_show(read),

@@ -9,7 +9,6 @@ pub(super) mod read_first;
 mod rename;
 mod replace;
 pub(super) mod resolve;
-mod take_over;
 mod wildcard;
 
 use super::lease;
@@ -34,7 +33,6 @@ pub(super) async fn run(
         Host::Add(add) => change::add(add, client, output).await,
         Host::Update(update) => change::update(update, client, output).await,
         Host::Rename(rename) => rename::run(rename, client, output).await,
-        Host::TakeOver(arguments) => take_over::run(arguments, client, output).await,
         Host::Delete(delete) => change::delete(delete, client, output).await,
         Host::Get { host, at, read } => {
             let view = view(at, read, client).await?;

@@ -21,7 +21,7 @@ pub(super) fn offer(purpose: Purpose, client: &mut Client) {
 /// follows a resolver.
 ///
 /// # Errors
-/// The change edits a name that cannot move.
+/// The change edits a name whose entry cannot be disabled, without `--move`.
 pub(super) async fn foresee(
     prerequisites: &mut Prerequisites,
     client: &mut Client,

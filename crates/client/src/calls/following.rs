@@ -1,31 +1,21 @@
 //! Releases rows that follow a resolver: they lose the tag of their owner, and stay as ordinary rows (ADR 86).
 
 use crate::{Answer, Client, Listing, RequestKey, View, required};
-use hosts::{Home, Host, HostFields, Move, Owner, RecordName};
+use hosts::{Home, Host, HostFields, Owner};
 use proto::convert::plan_to_wire;
 use reports::failure::{Failure, reasons};
-use std::collections::BTreeSet;
-
-/// The followed rows to release.
-#[derive(Copy, Clone, Debug)]
-pub enum Release<'a> {
-    /// All rows of a resolver.
-    Owner(&'a Owner),
-    /// The rows with these names, and those that [move](Move) with them.
-    Names(&'a BTreeSet<RecordName>),
-}
 
 impl Client {
-    /// Releases rows as one change, and returns them as they were. It needs no answer of their resolver's node.
+    /// Releases all rows of `owner` as one change, and returns them as they were. It needs no answer of their resolver's node.
     pub async fn release(
         &mut self,
-        release: Release<'_>,
+        owner: &Owner,
         key: &RequestKey,
     ) -> Result<Answer<Vec<Host>>, Failure> {
         let mut attempt_key = key.clone();
         let mut attempts = 1;
         loop {
-            match self.try_release(release, attempt_key).await {
+            match self.try_release(owner, attempt_key).await {
                 // The resolver's node has changed one of its rows meanwhile.
                 Err(failure)
                     if failure.reason == reasons::OVERTAKEN.reason() && attempts < ATTEMPTS_MAX =>
@@ -40,11 +30,12 @@ impl Client {
 
     async fn try_release(
         &mut self,
-        release: Release<'_>,
+        owner: &Owner,
         key: RequestKey,
     ) -> Result<Answer<Vec<Host>>, Failure> {
         let followed = self.followed_rows().await?;
-        let rows = release.select(followed.value);
+        let mut rows = followed.value;
+        rows.retain(|row| row.is_owned_by(owner));
         let mut revision = followed.revision;
         if !rows.is_empty() {
             let released = Vec::from_iter(rows.iter().map(|row| HostFields {
@@ -78,21 +69,6 @@ impl Client {
         rows.value.extend(self.all_records(view).await?);
         rows.value.retain(|row| row.followed_from().is_some());
         Ok(rows)
-    }
-}
-
-impl Release<'_> {
-    fn select(self, mut followed: Vec<Host>) -> Vec<Host> {
-        match self {
-            Self::Owner(owner) => {
-                followed.retain(|row| row.is_owned_by(owner));
-                followed
-            }
-            Self::Names(names) => {
-                let has_name = |row: &Host| row.record_sets().any(|set| names.contains(&set.name));
-                Move::among(&followed, has_name).rows().cloned().collect()
-            }
-        }
     }
 }
 

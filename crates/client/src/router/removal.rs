@@ -176,23 +176,23 @@ async fn edits(
     keeping::dnsmasq_edits(names, layout, options, shell).await
 }
 
-/// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files, copy and consent.
+/// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files, copy and permission to edit.
 async fn apply(shell: &RouterShell, edits: &[Edit]) -> Result<(), Failure> {
     let transaction = Transaction::new(edits.to_vec());
     shell.refuse_pending_edits(&transaction.paths()).await?;
     let records = shell.run("read the copy", &["copied_records"]).await?;
 
     // Until the router is removed, its follower could take a kept name for an outdated entry.
-    let consent = shell.read(Path::new(RouterShell::CONSENT_FILE)).await?;
-    if consent.is_some() {
-        shell.set_consent(false).await?;
+    let allowance = shell.read(Path::new(RouterShell::ALLOW_EDITS_FILE)).await?;
+    if allowance.is_some() {
+        shell.set_edits(false).await?;
     }
 
     let Err(mut failure) = transaction.apply(shell).await else {
         return Ok(());
     };
-    if consent.is_some()
-        && let Err(further) = shell.set_consent(true).await
+    if allowance.is_some()
+        && let Err(further) = shell.set_edits(true).await
     {
         failure.message = format!("{}; {}", failure.message, further.message);
     }

@@ -90,7 +90,7 @@ impl Parser {
         line: &'a str,
         words: &mut Vec<&'a str>,
     ) -> Result<(), ParseFault> {
-        let (text, mut remark) = split_comment(line)?;
+        let (text, mut remark) = split_comment(crate::mark::strip(line))?;
         // Splitting takes most of the time of a line, so it is done once.
         words.clear();
         if text.is_ascii() && !text.contains(FORM_FEED) {

@@ -16,6 +16,7 @@ pub mod hosts_file;
 mod json;
 mod line_order;
 mod local_lines;
+pub mod mark;
 mod merge_lines;
 mod parsed;
 mod policy_fields;

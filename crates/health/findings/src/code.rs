@@ -239,17 +239,17 @@ codes! {
         FollowLeaseConflict "FOLLOW_LEASE_CONFLICT" Other
             "Another writer has the host, the MAC or the address of a static lease of a followed resolver."
             "The other DHCP servers lack this static lease."
-        FollowRemoved "FOLLOW_REMOVED" Other
-            "A followed resolver has an entry that a user has removed from the cluster, or from another resolver."
-            "Only this resolver answers the name."
         FollowOutdated "FOLLOW_OUTDATED" Other
             "An edit elsewhere has replaced an entry of a followed resolver, and the entry is not disabled."
             "This resolver can give the old answer, so it ranks lower for a virtual IP."
         FollowOldCopy "FOLLOW_OLD_COPY" Other
-            "Within the last 10 minutes, a followed resolver got an entry back that an edit elsewhere has replaced or deleted."
+            "Within the last 10 minutes, a deployment, a restore or a sync has brought an entry that is older than an edit elsewhere."
             "The entry has changed no name, and is no longer active."
+        FollowNameStays "FOLLOW_NAME_STAYS" Other
+            "Within the last 10 minutes, a user has deleted an entry whose name lives in another resolver."
+            "All resolvers still answer the name."
         FollowRepeated "FOLLOW_REPEATED" Other
-            "An entry of a resolver repeats a name that lives in the cluster."
+            "An entry of a resolver that is not followed repeats a name of the cluster."
             "If you delete or change that entry, the cluster keeps the name as it is."
         FollowCnameLocal "FOLLOW_CNAME_LOCAL" Other
             "A followed resolver has a CNAME to a public name, which the others would answer without an address."

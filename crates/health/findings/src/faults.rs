@@ -4,6 +4,7 @@
 
 pub mod announced;
 pub mod clients;
+pub mod delay;
 pub mod failover;
 pub mod files;
 pub mod following;

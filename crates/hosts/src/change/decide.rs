@@ -119,7 +119,7 @@ pub(crate) fn decide_moving<E: From<Rejection>>(
         planned = plan_replacing_automatic(hosts, &mut change)?;
     }
     trust::check_domain(hosts, &change, &planned)?;
-    let needed_move = followed::needed_move(hosts, &change, &planned).map_err(Rejection::from)?;
+    let needed_move = followed::needed_move(hosts, &change, &planned);
     if let Some((needed, _)) = &needed_move {
         needed.add_to(&mut change, &planned);
         planned = plan_replacing_automatic(hosts, &mut change)?;

@@ -1,7 +1,7 @@
-//! The rule that a name which follows a resolver is edited there, or moves to the cluster (ADR 86, 90). It looks at the
+//! The rule that a name which follows a resolver is edited there, or moves to the cluster (ADR 86). It looks at the
 //! effect of a change, so it holds for every command.
 //!
-//! Only the leader checks it. The node of the resolver corrects what an earlier leader or a rollback has changed.
+//! Only the leader checks it. A rollback needs no permission to move names.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -27,47 +27,39 @@ pub struct FollowedRejection {
     pub advice: Box<MoveAdvice>,
 }
 
-/// Whether the rejected change could move its names to the cluster.
+/// What a user should know before the rejected change moves its names to the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MoveAdvice {
-    /// It would succeed as a [`Command::Moving`](crate::Command::Moving). A person is asked this question first.
+    /// Their entries would be disabled. A person is asked this question first.
     Ask(String),
-    /// The row is not movable. The leader leaves both texts empty: only the status of its machine has them.
+    /// An entry cannot be disabled, so nobody is asked. The leader leaves both texts empty: only the status of its machine has them.
     Fixed {
         /// The file or page with the entry.
         place: String,
-        /// Why a machine with consent cannot disable the entry, as the end of a sentence.
+        /// Why the machine cannot disable the entry, as the end of a sentence; empty if it is followed read-only.
         obstacle: String,
     },
 }
 
 /// Returns the move that a change needs, because it edits or deletes a followed row, or adds a row to its record set.
-/// The author of the row may do that, and anyone may take the row from its owner, or change the claims of migrations,
-/// which the node keeps.
-///
-/// # Errors
-/// One of the rows is not movable.
+/// The author of the row may do that, and anyone may take the row from its owner, or change the tags that nodes
+/// keep: the claims of migrations, and those of heirs and of Pi-hole's rows.
 pub(super) fn needed_move<'a>(
     hosts: &'a Projection,
     change: &Change,
     plan: &Plan,
-) -> Result<Option<(Move<'a>, FollowedRejection)>, FollowedRejection> {
+) -> Option<(Move<'a>, FollowedRejection)> {
     if matches!(change.reply, Reply::RolledBack(_) | Reply::Expired(_)) {
-        return Ok(None);
+        return None;
     }
     let edited = edited_rows(hosts, &change.stamp.by, plan);
-    let Some((name, first)) = edited.first() else {
-        return Ok(None);
-    };
+    let (name, first) = edited.first()?;
 
     let rows_at =
         |name: &RecordName| Vec::from_iter(hosts.stored_at(name).into_iter().map(Arc::as_ref));
     let needed = Move::of(edited.iter().map(|(_, row)| *row).collect(), rows_at);
     let rejection = needed.rejection(name.clone(), first);
-    if rejection.question().is_none() {
-        return Err(rejection);
-    }
-    Ok(Some((needed, rejection)))
+    Some((needed, rejection))
 }
 
 /// The followed rows that `plan` edits against this rule, each with the name that is concerned.
@@ -105,37 +97,25 @@ fn edited_rows<'a>(hosts: &'a Projection, by: &Actor, plan: &Plan) -> Vec<(Recor
     edited
 }
 
-/// `row` as an undo or a rollback restores it. If its name follows no resolver now, it returns as an ordinary row: the
-/// files may lack the entry, and their node would delete the row again.
-pub(crate) fn restored(hosts: &Projection, row: Arc<Host>) -> Arc<Host> {
-    if row.followed_from().is_none() {
-        return row;
-    }
-    let is_followed_now = row.record_sets().next().is_some_and(|set| {
-        let mut present = hosts.stored_at(&set.name).into_iter();
-        present.any(|other| other.followed_from().is_some() && is_in(other, &set))
-    });
-    if is_followed_now {
-        return row;
-    }
-    released(&row)
-}
-
-/// `row` without its resolver.
+/// `row` as an undo or a rollback restores it: without its resolver, whose files may have other entries now. An equal entry
+/// takes it back.
 pub(crate) fn released(row: &Host) -> Arc<Host> {
+    if row.followed_from().is_none() {
+        return Arc::new(row.clone());
+    }
     let mut released = row.clone();
     released.fields.tags = row.tags_without_owner();
     Arc::new(released)
 }
 
-/// Whether the row keeps its owner, and changes in more than its claims.
-pub(crate) fn is_edit(old: &HostFields, new: &HostFields) -> bool {
-    new.applied_by() == old.applied_by() && without_claims(new) != without_claims(old)
+/// Whether the row keeps its owner, and changes in more than the tags that nodes keep.
+fn is_edit(old: &HostFields, new: &HostFields) -> bool {
+    new.applied_by() == old.applied_by() && without_node_tags(new) != without_node_tags(old)
 }
 
-fn without_claims(row: &HostFields) -> HostFields {
+fn without_node_tags(row: &HostFields) -> HostFields {
     let mut tags = row.tags.as_slice().to_vec();
-    tags.retain(|tag| !tag.is_claim());
+    tags.retain(|tag| !tag.is_claim() && tag.also_in().is_none() && !tag.is_of_row());
     HostFields {
         tags: Tags::new(tags).expect("the list has not grown"),
         ..row.clone()
@@ -167,7 +147,7 @@ impl FollowedRejection {
         }
     }
 
-    /// The question for a person, if the change could move its names.
+    /// The question for a person, if the entries would be disabled.
     pub fn question(&self) -> Option<&str> {
         match &*self.advice {
             MoveAdvice::Ask(question) => Some(question),
@@ -204,10 +184,10 @@ impl fmt::Display for FollowedRejection {
         if !place.is_empty() {
             write!(out, ", in {place}")?;
         }
+        out.write_str(", or add `--move` and delete its entry yourself")?;
         if !obstacle.is_empty() {
-            return write!(out, ". It cannot move to the cluster, because {obstacle}");
+            return write!(out, ". That cannot be disabled, because {obstacle}");
         }
-
         out.write_str(". To permit edits on any node, run ")?;
         match self.home() {
             FollowedFrom::Node(node) => {

@@ -1,4 +1,4 @@
-//! Moves followed names to the cluster, as part of the change that edits them (ADR 90).
+//! Moves followed names to the cluster, as part of the change that edits them (ADR 86).
 //!
 //! The rows lose the tag of their resolver, whose machine then disables their entries. Followed [twins](super::twins)
 //! have one entry, so an edit of either changes the other.
@@ -132,6 +132,22 @@ impl<'a> Move<'a> {
 
     fn twins_of(&self, row: &Host) -> impl Iterator<Item = &'a Host> {
         self.rows().filter(move |other| are_twins(row, other))
+    }
+}
+
+impl FollowedRejection {
+    /// Makes its question name the file with the entry, which only the machine of the resolver knows.
+    pub fn name_file(&mut self, path: &str, is_tracked: bool) {
+        let MoveAdvice::Ask(question) = &mut *self.advice else {
+            return;
+        };
+        let in_git = if is_tracked { ", which Git tracks" } else { "" };
+        let sentence = format!(" The entry of {} is in {path}{in_git}.", self.name);
+        if !question.contains(&sentence)
+            && let Some(start) = question.rfind(" Move ")
+        {
+            question.insert_str(start, &sentence);
+        }
     }
 }
 

@@ -94,7 +94,7 @@ pub(crate) fn undo(
                     host.fields.expires = None;
                     Some(Arc::new(host))
                 }
-                Some(host) if now.is_none() => Some(followed::restored(hosts, Arc::clone(host))),
+                Some(host) if now.is_none() => Some(followed::released(host)),
                 // The entry is disabled by now, so its resolver would delete the row.
                 Some(host)
                     if host.is_movable()

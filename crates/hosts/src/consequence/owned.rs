@@ -1,45 +1,16 @@
-//! Finds the changes that the owner of a name reverts: the next `router-hosts apply`, or a followed resolver.
+//! Finds the changes that the next `router-hosts apply` reverts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Consequences, Step, WarningCode};
-use crate::change::followed;
 use crate::home::Home;
 use crate::host::Host;
 use crate::record::RecordName;
 use crate::snapshot::Difference;
 
-pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
-    find_followed(step, found);
-    find_declared(step, found);
-}
-
-/// Warns once for each followed name whose rows are changed or deleted. The leader permits that only to a rollback,
-/// and to a move, after which the machine disables the entry.
-fn find_followed(step: Step<'_>, found: &mut Consequences) {
-    let mut warned = BTreeSet::new();
-    for Difference { before, after } in step.changed {
-        let Some(old) = before else {
-            continue;
-        };
-        if let Some(source) = old.followed_from()
-            && after
-                .as_ref()
-                .map_or(!old.is_movable(), |new| followed::is_edit(old, new))
-            && warned.insert(old.name())
-        {
-            let message = format_args!(
-                "{} lives in {source}: its node reverts this change, unless you make it there, too",
-                old.name()
-            );
-            found.add(WarningCode::OwnedName, old, message);
-        }
-    }
-}
-
 /// Warns once for each name of a file whose rows are changed, deleted, or joined by another row.
-fn find_declared(step: Step<'_>, found: &mut Consequences) {
+pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     let mut warned = BTreeSet::new();
     let mut warn = |row: &Arc<Host>, name: RecordName, owner: &str| {
         if warned.insert(name.clone()) {

@@ -5,7 +5,6 @@ use crate::change::Outcome;
 use crate::home::Home;
 use crate::host::Host;
 use crate::origin::Origin;
-use crate::shell;
 use crate::snapshot::Difference;
 use crate::value::Tag;
 
@@ -34,11 +33,9 @@ fn effect(tag: &Tag, row: &Host) -> Option<String> {
     let Some(Home::Resolver(source)) = tag.home() else {
         return None;
     };
-    let name = row.name().to_string();
     Some(format!(
-        "{name} now counts as an entry of {source}, so commands refuse to edit it; to remove the tag, run \
-         `router-hosts host take-over {}`",
-        shell::word(&name)
+        "{} now counts as an entry of {source}, so commands refuse to edit it; remove the tag again",
+        row.name()
     ))
 }
 

@@ -24,10 +24,13 @@ pub(crate) fn roll_back(
         return Err(Rejection::SnapshotNotFound { id: to });
     };
 
-    // The resolver keeps a row that it has now, also under another name.
+    // A changed name moves to the cluster. The others stay where they live now.
     for Difference { before, after } in &mut all {
-        if before.iter().all(|row| row.followed_from().is_none()) {
-            *after = after.take().map(|row| followed::restored(hosts, row));
+        *after = after.as_deref().map(followed::released);
+        if let (Some(now), Some(then)) = (&before, &after)
+            && followed::released(now).fields == then.fields
+        {
+            after.clone_from(before);
         }
     }
     all.retain(Difference::is_change);

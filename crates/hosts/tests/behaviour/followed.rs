@@ -71,12 +71,12 @@ fn every_way_to_edit_it_is_rejected() {
 }
 
 #[test]
-fn the_rejection_names_the_home_and_the_command_that_gives_consent() {
+fn the_rejection_names_the_home_and_the_command_that_permits_edits() {
     let (mut world, id) = on_attic();
     assert_eq!(
         world.run(&delete(id)).unwrap_err().to_string(),
-        "nas.lan lives in the resolver on attic: edit it there. To permit edits on any node, run \
-         `router-hosts dns follow --entries follow` on attic"
+        "nas.lan lives in the resolver on attic: edit it there, or add `--move` and delete its entry yourself. \
+         To permit edits on any node, run `router-hosts dns follow --entries follow` on attic"
     );
 
     let (mut world, id) = with_followed_host(&Owner::of_router("gw"));
@@ -130,7 +130,7 @@ fn an_undo_or_a_rollback_restores_a_deleted_name_as_an_ordinary_one() {
 }
 
 #[test]
-fn a_rollback_warns_of_each_followed_name_that_it_changes_or_deletes() {
+fn a_rollback_moves_each_followed_name_that_it_changes() {
     let (mut world, nas) = on_attic();
     let tags = Tags::new(vec![Owner::of_resolver("attic").tag()]).unwrap();
     let snapshot = Command::CreateSnapshot {
@@ -149,20 +149,9 @@ fn a_rollback_warns_of_each_followed_name_that_it_changes_or_deletes() {
     }
 
     world.by = "editor:alice";
-    let before = world.hosts.clone();
     world.run(&Command::RollBack { to }).unwrap();
-    let warnings = between(&before, &world.hosts).shown.into_iter();
-    let mut warnings: Vec<_> = warnings
-        .map(|warning| format!("{}: {}", warning.reason, warning.message))
-        .collect();
-    warnings.sort();
-    let expected = ["nas.lan", "tv.lan"].map(|name| {
-        format!(
-            "OWNED_NAME: {name} lives in the resolver on attic: its node reverts this change, unless you make it \
-             there, too"
-        )
-    });
-    assert_eq!(warnings, expected);
+    assert_eq!(world.lines(), [NAS]);
+    assert_eq!(world.hosts.host(nas).unwrap().followed_from(), None);
 }
 
 #[test]

@@ -235,7 +235,7 @@ fn an_edit_that_fails_for_another_reason_asks_nothing_and_moves_nothing() {
 }
 
 #[test]
-fn one_row_that_is_not_movable_keeps_the_whole_change_out() {
+fn one_row_that_is_not_movable_keeps_the_change_out_without_a_question() {
     let mut world = followed();
     add_followed(&mut world, row("10.0.0.5 tv.lan"), false);
     add_followed(&mut world, row("fd00::9 b.lan"), false);
@@ -245,9 +245,13 @@ fn one_row_that_is_not_movable_keeps_the_whole_change_out() {
     });
     let shares_name = delete(id_of(&world, "b.lan"));
     for command in [Command::Edits(deletions.into()), shares_name] {
-        assert_eq!(question(&mut world, &moving(command)), None);
+        assert_eq!(question(&mut world, &command), None);
     }
     assert!(in_cluster(&world).is_empty());
+
+    let tv = id_of(&world, "tv.lan");
+    world.run(&moving(delete(tv))).unwrap();
+    assert!(world.hosts.host(tv).is_none());
 }
 
 #[test]

@@ -37,6 +37,7 @@ fn cluster(lines: &[(&str, &str)]) -> Projection {
 
 fn following(node: &str, files: Option<&[&str]>) -> ResolverEntries {
     let followed = FollowedEntries {
+        edited: Default::default(),
         owner: Owner::of_resolver(node),
         rows: files.map(|lines| lines.iter().copied().map(entry).collect()),
     };

@@ -15,9 +15,9 @@ pub(crate) struct FollowReport {
     pub(super) is_followed: bool,
     /// Whether an edit elsewhere may disable its entries.
     pub(super) allows_edits: bool,
-    /// The command that allows such edits, if this resolver lacks that consent and can have it.
+    /// The command that allows such edits, if this resolver is read-only and need not be.
     #[serde(skip)]
-    pub(super) consent_command: Option<String>,
+    pub(super) edits_command: Option<String>,
     /// The hosts and records that follow it.
     pub(super) rows: u32,
     /// Whether it is an AdGuard Home, which has no entries but its list.
@@ -37,7 +37,7 @@ impl FollowReport {
             resolver: "AdGuard Home".to_owned(),
             is_followed: false,
             allows_edits: false,
-            consent_command: None,
+            edits_command: None,
             rows: 0,
             is_only_list: true,
             shared_lists: Vec::new(),
@@ -77,7 +77,7 @@ impl FollowReport {
         }
         let lists = self.shared_lists.iter();
         lines.extend(lists.map(|list| format!("The node shares {list}.")));
-        if let Some(command) = &self.consent_command {
+        if let Some(command) = &self.edits_command {
             lines.push(format!("To edit them on any node, too: {command}"));
         }
         lines.extend(self.warnings.iter().map(|text| format!("warning: {text}")));

@@ -15,6 +15,8 @@ use crate::system::{ports, service::NODE};
 use entries::{
     self, DisabledGroup, Disabling, Syntax, UCI_FILE, Unreadable, disabled_again, restored,
 };
+use findings::faults::delay::Delay;
+use publish::unbound::{EditedNames, Places};
 use reports::failure::{Failure, reasons};
 use resolver_control::{Edit, Target, Transaction};
 use std::cell::Cell;
@@ -31,6 +33,8 @@ pub(super) struct Change {
     pub(super) statements: u64,
     /// Whether the node has written the rows that replace the entries.
     pub(super) is_published: bool,
+    /// A file of the user with changes that a restart would put into force.
+    pub(super) draft: Option<String>,
 }
 
 impl Change {
@@ -43,8 +47,10 @@ impl Change {
             )
         };
         match &self.lines {
+            None if place.unbound_places().is_some() => Cost::Reload,
             None if edits.iter().all(is_reread) && place.control.rereads_hosts() => Cost::Reload,
-            Some(lines) if edits.is_empty() && !lines.is_urgent => Cost::OptionalRestart,
+            Some(lines) if edits.is_empty() && lines.is_urgent => Cost::RestartForLines,
+            Some(_) if edits.is_empty() => Cost::OptionalRestart,
             _ => Cost::Restart,
         }
     }
@@ -53,17 +59,22 @@ impl Change {
         self.cost(place) != Cost::Reload
     }
 
-    /// Fails while the user has pending edits, or settings with which the resolver would not start again.
-    pub(super) async fn check(&self, place: &LocalResolver) -> Result<(), Failure> {
-        let mut paths = Vec::from_iter(self.entries.edits.iter().map(|edit| edit.path.clone()));
-        if self.lines.as_ref().is_some_and(Renewal::follows_entries) {
-            paths.push(UCI_FILE.to_owned());
+    /// Why it must wait for the user.
+    pub(super) fn delay(&self, place: &LocalResolver) -> Result<Option<Delay>, Failure> {
+        let edits_uci = self.entries.edits.iter().any(|edit| edit.path == UCI_FILE)
+            || self.lines.as_ref().is_some_and(Renewal::follows_entries);
+        if edits_uci && let Some(delay) = Control::pending_uci_edits()? {
+            return Ok(Some(delay));
         }
-        place.control.refuse_pending_edits(&paths).await?;
-        if self.restarts(place) {
-            place.control.check_present_files()?;
+        if !self.restarts(place) {
+            let is_silent = |places: &Places| !EditedNames::can_reach(places);
+            let is_silent = place.unbound_places().is_some_and(is_silent);
+            return Ok(is_silent.then_some(Delay::Silent));
         }
-        Ok(())
+        if let Err(failure) = place.control.check_present_files() {
+            return Ok(Some(Delay::InvalidSettings(failure.message)));
+        }
+        Ok(self.draft.clone().map(|path| Delay::Unloaded(Some(path))))
     }
 
     /// Whether the files still have the texts that it was planned for.
@@ -89,15 +100,17 @@ impl Change {
         let cost = self.cost(place);
         let reversal = self.lines.as_ref().map(|lines| &lines.reversal);
         let target = Supervised {
-            is_reload: cost == Cost::Reload,
+            loading: match place.unbound_places() {
+                _ if cost != Cost::Reload => Loading::Restart,
+                Some(places) => Loading::through_socket(places, &self.entries.groups),
+                None => Loading::Signal,
+            },
             late_lines: Cell::new(self.lines.as_ref().filter(|lines| lines.follows_entries())),
             ..Supervised::new(&place.control, place.control.answers(), reversal)
         };
-        let groups = &self.entries.groups;
-        let keys = groups.iter().flat_map(|group| &group.keys);
-        journal.pacing.count(cost, keys, pacing::now());
+        journal.pacing.count(cost, &self.entries, pacing::now());
         journal.begun = Some(Attempt {
-            groups: groups.clone(),
+            groups: self.entries.groups.clone(),
             lines: self.lines.as_ref().map(|lines| lines.summary.clone()),
             reversal: reversal.cloned(),
             must_answer: target.must_answer,
@@ -136,7 +149,7 @@ impl Change {
 }
 
 /// Ends a change that was interrupted. If it has edited a file, it edits the others, too, because a group moves whole.
-/// The resolver restarts in any case: it may be stopped, or have loaded other texts.
+/// The resolver may be stopped, or have loaded other texts. So it restarts, unless a command to Unbound is enough.
 pub(super) async fn finish(
     place: &LocalResolver,
     journal: &mut Journal,
@@ -146,7 +159,13 @@ pub(super) async fn finish(
         return Ok(());
     };
     let reversal = begun.reversal.clone();
-    let target = Supervised::new(&place.control, begun.must_answer, reversal.as_ref());
+    let mut target = Supervised::new(&place.control, begun.must_answer, reversal.as_ref());
+    if let Some(places) = place.unbound_places()
+        && reversal.is_none()
+        && EditedNames::can_reach(places)
+    {
+        target.loading = Loading::through_socket(places, &begun.groups);
+    }
     let rest = rewritten(&begun.groups, target.control, disabled_again)?;
     if rest.iter().all(|edit| edit.before != edit.after) {
         // The next round decides anew.
@@ -244,7 +263,7 @@ fn conclude(
 /// The resolver, as the target of a change that no user watches.
 struct Supervised<'a> {
     control: &'a Control,
-    is_reload: bool,
+    loading: Loading,
     /// Whether it has answered this machine before. An open port is then no evidence of its start.
     must_answer: bool,
     /// The lines to write between the edits and the first restart.
@@ -256,11 +275,28 @@ struct Supervised<'a> {
     restarts_node: bool,
 }
 
+/// How the resolver gets the edited files.
+enum Loading {
+    Restart,
+    /// dnsmasq reads its hosts files and its static leases again.
+    Signal,
+    /// Unbound gets the present data of these names.
+    Socket(Box<EditedNames>),
+}
+
+impl Loading {
+    fn through_socket(places: &Places, groups: &[DisabledGroup]) -> Self {
+        let excerpts = groups.iter().flat_map(|group| &group.excerpts);
+        let lines = excerpts.map(|edit| (Path::new(&edit.path), edit.before.as_str()));
+        Self::Socket(Box::new(EditedNames::new(places, lines)))
+    }
+}
+
 impl<'a> Supervised<'a> {
     fn new(control: &'a Control, must_answer: bool, reversal: Option<&'a Reversal>) -> Self {
         Self {
             control,
-            is_reload: false,
+            loading: Loading::Restart,
             must_answer,
             late_lines: Cell::new(None),
             reversal: Cell::new(reversal),
@@ -300,17 +336,23 @@ impl<'a> Supervised<'a> {
         if let Some(lines) = self.late_lines.take() {
             lines.write()?;
         }
-        if self.is_reload {
-            return Ok(());
+        match self.loading {
+            Loading::Restart => self.control.check().await,
+            Loading::Signal | Loading::Socket(_) => Ok(()),
         }
-        self.control.check().await
     }
 
     async fn load(&self) -> Result<(), Failure> {
-        if self.is_reload {
-            self.control.reread_hosts()?;
-        } else {
-            self.control.restart().await?;
+        match &self.loading {
+            Loading::Restart => {
+                self.control.settle_before_restart();
+                self.control.restart().await?;
+            }
+            Loading::Signal => self.control.reread_hosts()?,
+            Loading::Socket(names) => names.send().map_err(|cause| {
+                let message = format!("cannot change the local data of Unbound: {cause}");
+                Failure::of(reasons::RESOLVER_SETUP, message)
+            })?,
         }
         if self.must_answer {
             self.control.until_answering()?;
@@ -333,6 +375,22 @@ impl Target for Supervised<'_> {
 
     async fn refuse_pending_edits(&self, paths: &[String]) -> Result<(), Failure> {
         self.control.refuse_pending_edits(paths).await
+    }
+
+    fn without_edit(&self, edit: &Edit, present: &str) -> Result<Option<String>, Failure> {
+        if edit.path != Path::new(UCI_FILE) {
+            return self.control.without_edit(edit, present);
+        }
+        // `uci commit` has rewritten the file for the derived lines, and dropped the disabled sections.
+        let disabling = entries::Edit {
+            path: UCI_FILE.to_owned(),
+            syntax: Syntax::Uci,
+            before: edit.before.clone().unwrap_or_default(),
+            after: edit.after.clone().unwrap_or_default(),
+        };
+        let text = restored(Syntax::Uci, &disabling, present);
+        text.map(Some)
+            .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))
     }
 
     async fn check(&self) -> Result<(), Failure> {

@@ -4,6 +4,7 @@ use super::pacing::Pacing;
 use crate::resolver::renewal::Reversal;
 use crate::system::{files, remove_file};
 use entries::{DisabledGroup, Edit};
+use findings::faults::delay::Delay;
 use identity::new_file::NewFile;
 use node_config::image::system_directory;
 use reports::failure::Failure;
@@ -75,6 +76,11 @@ impl Journal {
         self.begun.is_some()
     }
 
+    /// Whether the last change was taken back, and is tried again.
+    pub(super) const fn is_repeating(&self) -> bool {
+        self.repetitions > 0
+    }
+
     /// The groups that are disabled, or may be, the oldest first.
     pub(super) fn groups(&self) -> impl Iterator<Item = &DisabledGroup> {
         let begun = self.begun.iter().flat_map(|attempt| &attempt.groups);
@@ -112,7 +118,7 @@ impl Journal {
             };
         }
         for key in begun.groups.into_iter().flat_map(|group| group.keys) {
-            let obstacle = format!("an attempt was taken back ({why})");
+            let obstacle = Delay::TakenBack(why.to_owned()).to_string();
             self.failures.keys.insert(key, obstacle);
         }
         if begun.lines.is_some() {
@@ -180,7 +186,7 @@ pub(super) fn read_private<T: DeserializeOwned>(path: &Path) -> Result<Option<T>
 }
 
 /// Replaces and flushes a journal. The settings of a resolver may contain passwords.
-fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub(super) fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if bytes.len() as u64 > BYTES_MAX {
         return Err(ErrorKind::FileTooLarge.into());
     }

@@ -1,28 +1,30 @@
-//! Limits how often the job restarts the resolver. All times are milliseconds of the wall clock, because they outlast a boot.
+//! Limits how often the job restarts the resolver for its derived lines alone. An outdated entry waits for no other change.
+//!
+//! All times are milliseconds of the wall clock, because they outlast a boot.
 
+use entries::Disabling;
+use resolving::disabling::{Allowance, RateLimit};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// The restarts so far.
+/// The changes so far.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Pacing {
+    /// The time of the last restart.
     last_change: u64,
     lines: Allowance,
-    /// By the key of an entry.
-    entries: BTreeMap<String, Allowance>,
+    pub(super) entries: RateLimit,
 }
-
-/// Permits [`BURST`] uses at once, and one more for each [`REFILL_TIME`]. It has the time at which it is full again.
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
-struct Allowance(u64);
 
 /// What a change does to the resolver.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Cost {
-    /// It only reads its hosts files again, and answers meanwhile.
+    /// It loses the entries by a signal or through its control socket, and answers meanwhile.
     Reload,
+    /// A restart for outdated entries.
     Restart,
+    /// A restart for lines without which answers are wrong.
+    RestartForLines,
     /// A restart for lines that count only while the node is stopped.
     OptionalRestart,
 }
@@ -38,37 +40,30 @@ pub(super) enum Turn {
 
 impl Pacing {
     pub(super) fn turn(&self, cost: Cost, now: u64) -> Turn {
-        let gap = match cost {
-            Cost::Reload => return Turn::Now,
+        match cost {
+            Cost::Reload | Cost::Restart => return Turn::Now,
             Cost::OptionalRestart if self.lines.is_used_up(now) => {
                 return Turn::Later("the resolver has restarted often for its lines".to_owned());
             }
-            Cost::Restart | Cost::OptionalRestart => RESTART_GAP,
-        };
+            Cost::RestartForLines | Cost::OptionalRestart => {}
+        }
+        self.turn_after_gap(now)
+    }
+
+    /// The turn of a restart that must not follow the last one at once.
+    pub(super) fn turn_after_gap(&self, now: u64) -> Turn {
         // A clock that was set back must not stop the job.
         match now.checked_sub(self.last_change) {
-            Some(passed) if passed < gap => Turn::Soon(Duration::from_millis(gap - passed)),
+            Some(passed) if passed < RESTART_GAP => {
+                Turn::Soon(Duration::from_millis(RESTART_GAP - passed))
+            }
             _ => Turn::Now,
         }
     }
 
-    /// Whether the entry was disabled so often that it must wait, unless the resolver restarts anyway.
-    pub(super) fn keeps_returning(&self, key: &str, now: u64) -> bool {
-        let allowance = self.entries.get(key);
-        allowance.is_some_and(|allowance| allowance.is_used_up(now))
-    }
-
-    /// Counts a change that disables the entries with these `keys`.
-    pub(super) fn count<'a>(
-        &mut self,
-        cost: Cost,
-        keys: impl Iterator<Item = &'a String>,
-        now: u64,
-    ) {
-        self.entries.retain(|_, allowance| allowance.debt(now) > 0);
-        for key in keys {
-            self.entries.entry(key.clone()).or_default().use_one(now);
-        }
+    /// Counts a change that disables these `entries`.
+    pub(super) fn count(&mut self, cost: Cost, entries: &Disabling, now: u64) {
+        self.entries.count(entries, now);
         if cost == Cost::OptionalRestart {
             self.lines.use_one(now);
         }
@@ -79,33 +74,18 @@ impl Pacing {
     }
 }
 
-impl Allowance {
-    const fn is_used_up(self, now: u64) -> bool {
-        self.debt(now) > (BURST - 1) * REFILL_TIME
-    }
-
-    fn use_one(&mut self, now: u64) {
-        self.0 = now + (self.debt(now) + REFILL_TIME).min(BURST * REFILL_TIME);
-    }
-
-    /// The time until it is full. More than is possible shows a clock that was set back.
-    const fn debt(self, now: u64) -> u64 {
-        let debt = self.0.saturating_sub(now);
-        if debt > BURST * REFILL_TIME { 0 } else { debt }
-    }
+pub(super) fn now() -> u64 {
+    millis_of(SystemTime::now())
 }
 
-pub(super) fn now() -> u64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+pub(super) fn millis_of(time: SystemTime) -> u64 {
+    let since_epoch = time.duration_since(UNIX_EPOCH);
     u64::try_from(since_epoch.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)
 }
 
-pub(super) const KEEPS_RETURNING: &str =
-    "it keeps returning, so remove it from the source of that file";
-
+/// The least time before a restart for lines, so that a series of new wildcards needs few restarts. A change that has
+/// failed waits as long, so that a resolver with another fault can recover.
 const RESTART_GAP: u64 = 10_000;
-const REFILL_TIME: u64 = 10 * 60_000;
-const BURST: u64 = 5;
 
 #[cfg(test)]
 mod tests {
@@ -114,44 +94,36 @@ mod tests {
     const START: u64 = 1_800_000_000_000;
 
     #[test]
-    fn restarts_are_ten_seconds_apart_and_reloads_are_not() {
+    fn after_a_restart_an_entry_is_disabled_at_once_and_lines_wait_ten_seconds() {
         let mut pacing = Pacing::default();
         pacing.note_restart(START);
-        let rest = Turn::Soon(Duration::from_secs(6));
-        assert_eq!(pacing.turn(Cost::Restart, START + 4000), rest);
-        assert_eq!(pacing.turn(Cost::Reload, START + 4000), Turn::Now);
-        assert_eq!(pacing.turn(Cost::Restart, START + RESTART_GAP), Turn::Now);
-        assert_eq!(pacing.turn(Cost::Restart, START - 1), Turn::Now);
-    }
+        assert_eq!(pacing.turn(Cost::Restart, START), Turn::Now);
+        assert_eq!(pacing.turn(Cost::Reload, START), Turn::Now);
 
-    #[test]
-    fn an_entry_that_always_returns_is_disabled_five_times_and_then_every_ten_minutes() {
-        let key = "nas.lan A 10.0.0.7".to_owned();
-        let mut pacing = Pacing::default();
-        let mut minutes = Vec::new();
-        for minute in 0..35 {
-            let now = START + minute * 60_000;
-            if !pacing.keeps_returning(&key, now) {
-                pacing.count(Cost::Restart, [&key].into_iter(), now);
-                minutes.push(minute);
-            }
-        }
-        assert_eq!(minutes, [0, 1, 2, 3, 4, 10, 20, 30]);
-        assert!(!pacing.keeps_returning("tv.lan A 10.0.0.8", START));
-        assert!(!pacing.keeps_returning(&key, START - 24 * 3_600_000));
+        let of_lines = |now| pacing.turn(Cost::RestartForLines, now);
+        assert_eq!(of_lines(START + 4000), Turn::Soon(Duration::from_secs(6)));
+        assert_eq!(of_lines(START + RESTART_GAP), Turn::Now);
+        assert_eq!(of_lines(START - 1), Turn::Now);
     }
 
     #[test]
     fn only_optional_restarts_wait_for_the_allowance_of_the_lines() {
         let mut pacing = Pacing::default();
-        for _ in 0..BURST {
+        for _ in 0..5 {
             assert_eq!(pacing.turn(Cost::OptionalRestart, START), Turn::Now);
-            pacing.count(Cost::OptionalRestart, [].into_iter(), START);
+            pacing.count(Cost::OptionalRestart, &Disabling::default(), START);
         }
         let turn = pacing.turn(Cost::OptionalRestart, START);
         assert!(matches!(turn, Turn::Later(_)));
-        assert_eq!(pacing.turn(Cost::Restart, START), Turn::Now);
-        let later = START + REFILL_TIME;
+        assert_eq!(pacing.turn(Cost::RestartForLines, START), Turn::Now);
+        let later = START + 10 * 60_000;
         assert_eq!(pacing.turn(Cost::OptionalRestart, later), Turn::Now);
+    }
+
+    #[test]
+    fn the_journal_of_version_0_10_keeps_its_limits() {
+        let stored = r#"{"last_change":7,"lines":8,"entries":{"nas.lan A 10.0.0.7":9}}"#;
+        let pacing: Pacing = serde_json::from_str(stored).unwrap();
+        assert_eq!(serde_json::to_string(&pacing).unwrap(), stored);
     }
 }

@@ -2,15 +2,16 @@
 
 use super::OwnStatus;
 use super::journal::Journal;
+use super::loaded::{LoadTimes, find_draft};
 use super::pacing;
 use crate::resolver::local::LocalResolver;
 use crate::sharing::pihole::rows::{hide_list, spare_list};
 use crate::system::own_node::OwnNode;
-use entries::{Cluster, Disabling, EntryGroups, SettingsFile, Syntax, Unreadable};
-use hosts::HostFields;
+use entries::{Cluster, Disabling, SettingsFile, Syntax, Unreadable};
 use reports::failure::{Failure, reasons};
+use resolving::disabling::{Decision, Planner};
 use resolving::following::followed_keys;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
 
@@ -22,6 +23,8 @@ pub(super) struct Survey {
     pub(super) disabling: Disabling,
     /// The hash of the user's entries and settings.
     pub(super) statements: u64,
+    /// A file with changes that the resolver has not loaded.
+    pub(super) draft: Option<String>,
 }
 
 impl Survey {
@@ -31,7 +34,9 @@ impl Survey {
         status: &OwnStatus,
         journal: &Journal,
     ) -> Result<Self, Failure> {
+        let load_times = LoadTimes::of(place);
         let mut settings = place.user_settings()?;
+        let draft = find_draft(&settings.files, load_times)?;
         settings.files.extend(settings.our_naming_options()?);
         let mut unhidden = None;
         if place.shares_list() {
@@ -44,46 +49,34 @@ impl Survey {
             keeps_records: settings.is_apart() || (has_dnsmasq && node.config.dns.is_none()),
         };
         let why_read_only = |file: &SettingsFile| why_read_only(file, place);
-        let keys = |row: &HostFields| Vec::from_iter(::following::keys(row));
-        let groups =
-            EntryGroups::of(&settings.files, cluster, keys, why_read_only).map_err(unreadable)?;
+        let mut planner =
+            Planner::new(&settings.files, cluster, why_read_only).map_err(unreadable)?;
 
-        let mut obstacles = groups.obstacles();
         // The follower also reads generated files, and those that are too large for an edit.
         if has_dnsmasq || !settings.unread.is_empty() {
-            let editable = BTreeSet::from_iter(groups.keys());
             let is_pihole = place.kind().profile().is_pihole;
-            for key in followed_keys(&node.config, settings.options(), is_pihole) {
-                if !editable.contains(&key) {
-                    obstacles.insert(key, NOT_EDITABLE.to_owned());
-                }
-            }
+            planner.note_followed(followed_keys(&node.config, settings.options(), is_pihole));
         }
         let mut hasher = DefaultHasher::new();
-        Vec::from_iter(groups.statements()).hash(&mut hasher);
+        Vec::from_iter(planner.statements()).hash(&mut hasher);
         let statements = hasher.finish();
-        obstacles.extend(journal.failures(statements).keys);
+        planner.obstacles.extend(journal.failures(statements).keys);
 
-        let mut outdated = status.outdated.clone();
-        outdated.retain(|key| !obstacles.contains_key(key));
-        let mut disabling = groups.disable(&outdated).map_err(unreadable)?;
-
-        // An entry that keeps returning goes only together with another one.
-        let is_held = |key: &String| journal.pacing.keeps_returning(key, pacing::now());
-        let mut due = disabling.groups.iter();
-        let mut delay = None;
-        if !disabling.groups.is_empty() && due.all(|group| group.keys.iter().any(is_held)) {
-            delay = Some(pacing::KEEPS_RETURNING.to_owned());
-            disabling = Disabling::default();
-        }
+        let decision = planner.decide(&status.outdated, &journal.pacing.entries, pacing::now());
+        let (mut disabling, delay) = match decision.map_err(unreadable)? {
+            Decision::Nothing => (Disabling::default(), None),
+            Decision::Disable(disabling) => (disabling, None),
+            Decision::Wait(delay) => (Disabling::default(), Some(delay.to_string())),
+        };
         if place.shares_list() {
             spare_list(&mut disabling.edits, unhidden)?;
         }
         Ok(Self {
-            obstacles,
+            obstacles: planner.obstacles,
             delay,
             disabling,
             statements,
+            draft,
         })
     }
 }
@@ -102,5 +95,3 @@ fn why_read_only(file: &SettingsFile, place: &LocalResolver) -> String {
 fn unreadable(cause: Unreadable) -> Failure {
     Failure::of(reasons::RESOLVER_SETUP, cause)
 }
-
-const NOT_EDITABLE: &str = "its file is generated, or too large for an edit";

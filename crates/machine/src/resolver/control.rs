@@ -11,10 +11,11 @@ use crate::system::files::{self, unusable};
 use crate::system::hand_over::HandOver;
 use crate::system::{Service, own_node::OwnNode};
 use entries::UCI_FILE;
+use findings::faults::delay::Delay;
 use publish::container::Directory;
 use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use reports::failure::{Failure, reasons};
-use resolver_control::Target;
+use resolver_control::{Edit, Target};
 use resolving::lan::DEVICE_PORT;
 use rustix::process::{Pid, Signal, kill_process};
 use std::cell::Cell;
@@ -77,6 +78,14 @@ impl Control {
         self.check_settings()?;
         let adapter = self.resolver.kind.adapter();
         adapter.check_included_files(&self.resolver)
+    }
+
+    /// The pending edits that a change of /etc/config/dhcp would misdirect.
+    pub(crate) fn pending_uci_edits() -> Result<Option<Delay>, Failure> {
+        if uci::has_staged_changes()? {
+            return Ok(Some(Delay::UncommittedChanges));
+        }
+        Ok(uci::has_luci_edits()?.then_some(Delay::LuciEdits))
     }
 
     /// As [`Target::restart`], if only the lines of `dns connect` have changed. OpenWrt has a quicker way for those.
@@ -194,6 +203,17 @@ impl Target for Control {
             uci::refuse_luci_edits()?;
         }
         Ok(())
+    }
+
+    fn without_edit(&self, edit: &Edit, present: &str) -> Result<Option<String>, Failure> {
+        let (Some(before), Some(after)) = (&edit.before, &edit.after) else {
+            return Ok(None);
+        };
+        if !edit.path.ends_with("pihole.toml") {
+            return Ok(None);
+        }
+        let text = pihole::rebased(after, before, present);
+        text.map(Some).map_err(|cause| unusable(&edit.path, cause))
     }
 
     async fn check(&self) -> Result<(), Failure> {

@@ -28,7 +28,7 @@ use dns::routes::directives::is_helper;
 use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
 use entries::{SettingsFile, Syntax, UCI_FILE};
-use following::Sightings;
+use following::LastReading;
 use hosts::Owner;
 use reports::failure::{Failure, reasons};
 use reports::lease::Lease;
@@ -151,12 +151,12 @@ impl Keeper {
                 .read()
                 .map_err(|cause| unusable(&stored.path, cause))?;
         }
-        let outdated = reading.as_ref().map(Sightings::outdated).cloned();
+        let outdated = reading.as_ref().map(LastReading::outdated).cloned();
         let outdated = outdated.unwrap_or_default();
         self.disable(&outdated).await?;
 
         // The follower does not read the rows of a shared list.
-        let mut followed = reading.as_ref().map(Sightings::entries);
+        let mut followed = reading.as_ref().map(LastReading::entries).cloned();
         if self.place.shares_list() {
             followed = None;
         }

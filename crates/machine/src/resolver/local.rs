@@ -11,6 +11,7 @@ use super::{Kind, not_found, settings};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
 use entries::{Remark, SettingsFile, Syntax};
+use publish::unbound::Places;
 use reports::failure::{Failure, reasons};
 
 pub(crate) struct LocalResolver {
@@ -111,6 +112,11 @@ impl LocalResolver {
     /// Whether the node shared Pi-hole's list when this command began.
     pub(crate) const fn shares_list(&self) -> bool {
         self.node.config.shared_list.is_some()
+    }
+
+    /// The files and the control socket of an Unbound that gets local data from the node.
+    pub(crate) const fn unbound_places(&self) -> Option<&Places> {
+        self.node.config.unbound.as_ref()
     }
 
     pub(crate) const fn is_contained(&self) -> bool {

@@ -197,7 +197,7 @@ async fn can_follow_router(name: &str) -> bool {
     suitable.is_ok()
 }
 
-/// Follows a router in the place of this node's predecessor, with the consent that the router has. Returns whether it does.
+/// Follows a router in the place of this node's predecessor, read-only if the router is. Returns whether it does.
 pub(super) async fn succeed(
     source: &Source,
     setup: &Options,

@@ -6,7 +6,9 @@ use hosts_formats::{block, hosts_file, render};
 use publish::{Files as _, Overwrite, RealFiles};
 use reports::failure::{Failure, reasons};
 use std::fmt::Display;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fs, io::ErrorKind};
 
 pub(crate) fn read(path: &Path) -> Result<Option<String>, Failure> {
@@ -31,6 +33,14 @@ pub(crate) fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
     replaced
         .map(|_| true)
         .map_err(|cause| unusable(path, reports::failure::chain(&cause)))
+}
+
+/// The time of the last change of a file, which only the kernel sets; `None` if the file is missing.
+pub(crate) fn changed_at(path: &Path) -> Option<SystemTime> {
+    let file = path.metadata().ok()?;
+    let seconds = u64::try_from(file.ctime()).unwrap_or_default();
+    let nanos = u32::try_from(file.ctime_nsec()).unwrap_or_default();
+    Some(UNIX_EPOCH + Duration::new(seconds, nanos))
 }
 
 pub(crate) fn unusable(path: &Path, cause: impl Display) -> Failure {

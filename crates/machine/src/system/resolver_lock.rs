@@ -1,4 +1,4 @@
-//! Keeps the job that disables outdated entries and the user's commands from changing the machine together (ADR 90).
+//! Keeps the job that disables outdated entries and the user's commands from changing the machine together (ADR 86).
 //!
 //! The lock is on the directory of the configuration. Commands share it; the job has it alone, for one change.
 

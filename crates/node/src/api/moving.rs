@@ -1,9 +1,9 @@
-//! The node's part in the move of a followed name (ADR 90). The leader decides it; see [`Command::Moving`].
+//! The node's part in the move of a followed name (ADR 86). The leader decides it; see [`Command::Moving`].
 
 use super::call::Call;
 use super::hosts::HostsApi;
 use cluster::forward::WriteError;
-use diagnosis::following::{fixed_advice, report_of};
+use diagnosis::following::{add_file, fixed_advice, report_of};
 use hosts::{Command, Consequences, Difference, Rejection, WarningCode};
 use proto::cluster::NodeStatus;
 use proto::metadata::MOVE;
@@ -23,12 +23,13 @@ impl Call {
 }
 
 impl HostsApi {
-    /// Adds to the rejection of a followed name what the leader has not said: where to edit it, and why.
+    /// Adds to the rejection of a followed name what the leader has not said: the file, or where to edit it and why.
     pub(super) fn with_place(&self, mut error: WriteError) -> WriteError {
         let WriteError::Rejected(Rejection::Followed(rejection)) = &mut error else {
             return error;
         };
         if rejection.question().is_some() {
+            add_file(rejection, &self.status.polled());
             return error;
         }
 
@@ -43,8 +44,8 @@ impl HostsApi {
     }
 }
 
-/// Adds one warning for each resolver from which a name has moved, and that no node reports. Most changes do not call
-/// `nodes`.
+/// Adds one warning for each resolver that keeps the entry of a moved name: it cannot disable that, or no node reports it.
+/// Most changes do not call `nodes`.
 pub(super) fn warn(
     found: &mut Consequences,
     changed: &[Difference],
@@ -53,18 +54,23 @@ pub(super) fn warn(
     let nodes = LazyCell::new(nodes);
     let mut judged = BTreeSet::new();
     for Difference { before, after } in changed {
-        let Some(old) = before.as_ref().filter(|old| old.is_movable()) else {
+        let Some(old) = before else {
             continue;
         };
         if let Some(home) = old.followed_from()
             && after
                 .as_ref()
                 .is_none_or(|new| new.followed_from().is_none())
-            && judged.insert(old.applied_by())
-            && report_of(home, &nodes).is_none()
+            && judged.insert((old.applied_by(), old.is_movable()))
+            && (!old.is_movable() || report_of(home, &nodes).is_none())
         {
+            let end = if old.is_movable() {
+                "its node is back"
+            } else {
+                "you correct or delete it"
+            };
             let message = format_args!(
-                "{home} keeps its entry for {} until its node is back, and may give the old answer",
+                "{home} keeps its entry for {} until {end}, and may give the old answer",
                 old.name()
             );
             found.add(WarningCode::EntryRemains, old, message);

@@ -2,7 +2,7 @@
 
 use super::channels::Channels;
 use super::core::Core;
-use super::leases::{LeaseParts, lease_edits};
+use super::leases::LeaseParts;
 use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::SSH;
@@ -33,7 +33,6 @@ pub(super) fn build(
         handles: core.handles.clone(),
         own: channels.file.own.subscribe(),
         leases: leases.leases.clone(),
-        lease_edits: lease_edits(core, config, environment),
         followers,
         directory,
         logins: 0.into(),

@@ -36,6 +36,10 @@ impl FollowingParts {
             forwarder: Arc::clone(&core.forwarder),
             routers: config.follow.routers.clone(),
             recovery: former.and_then(|former| former.lineages.clone()),
+            shared_list: config
+                .shared_list
+                .as_ref()
+                .map(|_| channels.sharing.markers.clone()),
             reports,
         };
         let local = environment.kernel_files.as_ref().and_then(|root| {

@@ -1,4 +1,4 @@
-//! The task that makes orphans of the rows of resolvers that have left the cluster, while this node leads (ADR 86).
+//! The task that releases the rows of resolvers that have left the cluster, while this node leads (ADR 86).
 //!
 //! No user could edit those rows otherwise. One rule covers every way to lose a node or a router: leaving, removal,
 //! replacement, recovery and restore. The task reads all rows only when a term begins, and when the machines change.
@@ -73,7 +73,7 @@ impl Releaser {
         let command = Command::Edits(edits);
         let submitted = self
             .changes
-            .submit(Origin::Orphaning.kind(), command, applied);
+            .submit(Origin::Release.kind(), command, applied);
         if let Some(answer) = submitted.await? {
             tracing::info!(rows, revision = %answer.revision, "the names of a former resolver are released");
         }
@@ -96,12 +96,11 @@ fn owners(state: &Applied) -> Vec<Owner> {
     nodes.chain(routers).collect()
 }
 
-/// The edits that release the followed rows of all other owners.
+/// The edits that release the rows of all other resolvers.
 fn releases(hosts: &Projection, owners: &[Owner]) -> Vec<HostEdit> {
-    let rows = hosts.hosts().chain(hosts.records());
-    let followed = rows.filter(|row| row.followed_from().is_some());
-    let lost = followed.filter(|row| !owners.iter().any(|owner| row.is_owned_by(owner)));
-    following::release(lost.map(|row| &**row))
+    following::release_all(hosts, |name| {
+        owners.iter().all(|owner| owner.as_str() != name)
+    })
 }
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

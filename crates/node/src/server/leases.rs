@@ -5,12 +5,10 @@ use super::core::Core;
 use cluster::tasks::Tasks;
 use node_config::Environment;
 use node_config::config::Config;
-use node_config::data_dir::STATIC_LEASES;
 use proto::cluster::{LeaseStatus, ReservationFile};
 use publish::lease_file::{self, LeaseFile};
 use resolving::leases::{Leases, Outputs};
 use resolving::reservations::ReservationWriter;
-use resolving::reservations::lease_edits::LeaseEdits;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -73,17 +71,6 @@ impl LeaseParts {
     }
 }
 
-/// The part that lets hosts follow the static leases of a DHCP server.
-pub(super) fn lease_edits(core: &Core, config: &Config, environment: &Environment) -> LeaseEdits {
-    LeaseEdits {
-        directory: config.data_dir.join(STATIC_LEASES),
-        disk: Arc::clone(&environment.store.disk),
-        handles: core.handles.clone(),
-        reads: core.reads.clone(),
-        forwarder: Arc::clone(&core.forwarder),
-    }
-}
-
 /// The writer of a node with the table `[reservations]`, or on a machine that may have a dnsmasq.
 pub(super) fn reservations(
     core: &Core,
@@ -109,7 +96,6 @@ pub(super) fn reservations(
         entries: channels.file.entries.subscribe(),
         published: channels.file.published.subscribe(),
         settings: channels.resolver.settings.subscribe(),
-        lease_edits: lease_edits(core, config, environment),
         run_hooks: Arc::clone(&channels.hooks.run_again),
         status,
     })

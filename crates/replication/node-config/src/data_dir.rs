@@ -26,7 +26,7 @@
 //! | `SHARED_LIST` | the resolver's list as last read and written, and its edits that wait | `resolving::sharing` |
 //! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
 //! | `SHARED_REWRITES/`, `replaced-rewrites-*.txt` | the same two files for each AdGuard Home | `resolving::sharing` |
-//! | `STATIC_LEASES/` | the own static leases of each DHCP server, as last seen | `resolving::reservations::lease_edits` |
+//! | `STATIC_LEASES/` | nothing that a node reads; versions up to 0.10 wrote it | |
 //! | `FOLLOWING/` | for each followed resolver: its state, and an open request of `dns follow` | `resolving::following` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
@@ -135,9 +135,6 @@ pub const SHARED_REWRITES: &str = "SHARED_REWRITES";
 /// Name of the file with the rows of the shared list that the cluster has replaced. Only the user deletes it.
 pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 
-/// Name of the directory with the static leases that the node has last seen in each DHCP server.
-pub const STATIC_LEASES: &str = "STATIC_LEASES";
-
 /// Name of the directory with the state of each followed resolver.
 pub const FOLLOWING: &str = "FOLLOWING";
 
@@ -162,7 +159,7 @@ pub const ENTRIES: [&str; 25] = [
     ADDRESS,
     SHARED_LIST,
     SHARED_REWRITES,
-    STATIC_LEASES,
+    "STATIC_LEASES",
     FOLLOWING,
     SSH,
     STARTING,

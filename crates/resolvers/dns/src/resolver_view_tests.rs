@@ -37,6 +37,7 @@ fn cluster(plain: &str, of_a: &str) -> Projection {
 
 fn following(node: &str, files: &str) -> ResolverEntries {
     let followed = FollowedEntries {
+        edited: Default::default(),
         owner: Owner::of_resolver(node),
         rows: Some(rows(files)),
     };

@@ -1,4 +1,4 @@
-//! Plans the edits that disable whole groups of entries, whose names were edited elsewhere (ADR 90).
+//! Plans the edits that disable whole groups of entries, whose names were edited elsewhere (ADR 86).
 //!
 //! A group can be disabled if the cluster can replace each of its entries, and their files are writable.
 
@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hosts::{HostFields, RecordName};
 use serde::{Deserialize, Serialize};
 
+use super::commenting::Mark;
 use super::groups::Groups;
 use super::item::{EntryKind, Item, Items};
 use super::reading::Reading;
@@ -20,6 +21,8 @@ pub struct EntryGroups<'a> {
     /// For an empty cluster, as the follower reads them.
     reading: Reading,
     groups: Vec<Group>,
+    /// That of the lines which [`Self::disable`] turns into comments.
+    mark: Mark,
 }
 
 #[derive(Default)]
@@ -109,6 +112,7 @@ impl<'a> EntryGroups<'a> {
             items,
             reading,
             groups: by_id.into_values().collect(),
+            mark: Mark::next(),
         })
     }
 
@@ -153,7 +157,9 @@ impl<'a> EntryGroups<'a> {
         for file in self.files {
             let items = all.iter().filter_map(|number| self.items.get(*number));
             let entries = Vec::from_iter(items.filter(|item| item.file.path == file.path));
-            disabling.edits.extend(edit_without(file, &entries)?);
+            disabling
+                .edits
+                .extend(edit_without(file, &entries, self.mark)?);
         }
         disabling
             .edits
@@ -185,7 +191,7 @@ impl<'a> EntryGroups<'a> {
             own.retain(|item| item.file.path == file.path);
             if !own.is_empty() {
                 own.sort_by_key(|item| *item.lines.start());
-                excerpts.push(excerpt(file, &own)?);
+                excerpts.push(excerpt(file, &own, self.mark)?);
             }
         }
         let entries = items
@@ -210,15 +216,21 @@ fn gives_answers(item: &Item<'_>, reading: &Reading) -> bool {
 }
 
 /// The edit that disables these `entries` of `file`; `None` if it would change nothing.
-fn edit_without(file: &SettingsFile, entries: &[&Item<'_>]) -> Result<Option<Edit>, Unreadable> {
+fn edit_without(
+    file: &SettingsFile,
+    entries: &[&Item<'_>],
+    mark: Mark,
+) -> Result<Option<Edit>, Unreadable> {
     if entries.is_empty() || !file.is_writable {
         return Ok(None);
     }
-    let after = if file.syntax == Syntax::PiHole {
-        pihole_lists::without(file, entries).map_err(|why| Unreadable::new(&file.path, why))?
-    } else {
-        let lines = entries.iter().flat_map(|entry| entry.lines.clone());
-        commenting::disabled(&file.text, &lines.collect())
+    let lines = entries.iter().flat_map(|entry| entry.lines.clone());
+    let after = match file.syntax {
+        Syntax::PiHole => {
+            pihole_lists::without(file, entries).map_err(|why| Unreadable::new(&file.path, why))?
+        }
+        Syntax::Uci => uci_sections::disabled(&file.text, &lines.collect(), mark),
+        _ => commenting::disabled(&file.text, &lines.collect(), mark),
     };
     Ok((after != file.text).then(|| Edit {
         path: file.path.clone(),
@@ -229,12 +241,12 @@ fn edit_without(file: &SettingsFile, entries: &[&Item<'_>]) -> Result<Option<Edi
 }
 
 /// The edit that disables `items` in a file which has only them.
-fn excerpt(file: &SettingsFile, items: &[&Item<'_>]) -> Result<Edit, Unreadable> {
+fn excerpt(file: &SettingsFile, items: &[&Item<'_>], mark: Mark) -> Result<Edit, Unreadable> {
     let (before, after) = match file.syntax {
         Syntax::PiHole => {
             pihole_lists::excerpt(file, items).map_err(|why| Unreadable::new(&file.path, why))?
         }
-        _ => line_excerpt(file, items),
+        _ => line_excerpt(file, items, mark),
     };
     Ok(Edit {
         path: file.path.clone(),
@@ -245,7 +257,7 @@ fn excerpt(file: &SettingsFile, items: &[&Item<'_>]) -> Result<Edit, Unreadable>
 }
 
 /// The texts before and after that edit.
-fn line_excerpt(file: &SettingsFile, items: &[&Item<'_>]) -> (String, String) {
+fn line_excerpt(file: &SettingsFile, items: &[&Item<'_>], mark: Mark) -> (String, String) {
     let lines = Vec::from_iter(file.text.split_inclusive('\n'));
     let mut head = "";
     let mut items = items.to_vec();
@@ -260,6 +272,6 @@ fn line_excerpt(file: &SettingsFile, items: &[&Item<'_>]) -> (String, String) {
         entries.push('\n');
     }
     let numbers = (1..).zip(entries.lines()).map(|(number, _)| number);
-    let disabled = commenting::disabled(&entries, &numbers.collect());
+    let disabled = commenting::disabled(&entries, &numbers.collect(), mark);
     (format!("{head}{entries}"), format!("{head}{disabled}"))
 }

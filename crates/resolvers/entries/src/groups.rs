@@ -1,5 +1,5 @@
 //! Finds the entries that can only be disabled together: those that share a line or a name, with their CNAMEs and their
-//! reverse records (ADR 90).
+//! reverse records (ADR 86).
 
 use std::collections::{BTreeMap, BTreeSet};
 

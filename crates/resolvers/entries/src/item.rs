@@ -8,10 +8,10 @@ use std::ops::RangeInclusive;
 use dnsmasq::{Key, Line};
 use hosts::Comment;
 use hosts::limits::FILE_LINE_BYTES_MAX;
-use hosts_formats::block;
 use hosts_formats::unbound::{self, Clause, Directive, ZoneType};
+use hosts_formats::{block, mark};
 
-use super::commenting::{MARK, is_statement};
+use super::commenting::is_statement;
 use super::generated::{self, GeneratedHost};
 use super::{SettingsFile, Syntax, Unreadable, holding, pihole_lists, uci_sections};
 use crate::readers::limits::NAMES_MAX;
@@ -222,7 +222,8 @@ fn comment_above(lines: &[&str], index: usize) -> Option<Comment> {
     let text = line.strip_prefix('#')?.trim_matches('#');
     let is_entry =
         text.contains(['=', '"']) || text.split([' ', '\t', ',']).any(dnsmasq::is_address);
-    if is_paragraph || is_heading || is_entry || line.starts_with(MARK) || *line == block::END {
+    let is_ours = mark::disabled_text(line).is_some() || *line == block::END;
+    if is_paragraph || is_heading || is_entry || is_ours {
         return None;
     }
     one_line(text)

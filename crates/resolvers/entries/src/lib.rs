@@ -18,6 +18,7 @@ mod holding;
 mod item;
 mod local_rules;
 mod loopback;
+mod marks;
 mod own_rows;
 mod pihole_lists;
 pub mod readers;
@@ -34,11 +35,11 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::readers::limits::RECORD_CHARS_MAX;
-pub(crate) use commenting::MARK;
 pub use commenting::is_statement;
 pub use disabling::{DisabledGroup, Disabling, EntryGroups};
 use item::Item;
 pub use loopback::loopback_entries;
+pub use marks::Marks;
 pub use own_rows::{OwnRow, OwnRows, own_rows};
 pub use uci_return::{
     UCI_FILE, move_directives_to_uci, move_hosts_to_uci, uci_entries, without_uci_entries,

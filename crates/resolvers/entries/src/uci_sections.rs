@@ -5,8 +5,11 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use super::commenting::{self, MARK};
+use hosts_formats::mark;
+
+use super::commenting::{self, Mark};
 use super::item::{Form, Item};
+use super::marks::{UCI_SECTION, with_uci_mark, without_uci_mark};
 use super::{Edit, SettingsFile, shown};
 use crate::readers::openwrt::uci::{self, Section};
 use crate::readers::openwrt::{NAME_OPTIONS, enables_odhcpd, settings};
@@ -86,16 +89,28 @@ pub fn has_dhcp_pool(text: &str) -> bool {
     sections.any(|section| section.kind == "dhcp" && !section.is("ignore", false))
 }
 
+/// The `text` with these lines as comments, and with their mark in our section.
+pub(super) fn disabled(text: &str, numbers: &BTreeSet<u32>, new_mark: Mark) -> String {
+    let edited = commenting::disabled(text, numbers, new_mark);
+    match new_mark {
+        Mark::Number(number) if edited != text => with_uci_mark(&edited, number),
+        Mark::Number(_) | Mark::Old => edited,
+    }
+}
+
 /// Enables the entries that `edit` has disabled. `uci commit` drops comments, so an entry that is gone is added again.
 pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
     let before: Vec<_> = edit.before.split_inclusive('\n').collect();
     let after: Vec<_> = edit.after.split_inclusive('\n').collect();
     let present = sections(current);
-    let mut text = current.to_owned();
+    let mut text = match Mark::of(edit) {
+        Mark::Number(number) => without_uci_mark(current, number),
+        Mark::Old => current.to_owned(),
+    };
     for (section, span) in sections(&edit.before) {
         let original = text_of(&before, &span);
         let disabled = text_of(&after, &span);
-        if original == disabled {
+        if original.trim_end() == disabled.trim_end() || section.kind == UCI_SECTION {
             continue;
         }
         if section.kind == "dnsmasq" {
@@ -117,8 +132,8 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
         {
             return Err(format!("another section has the name `{name}` now"));
         }
-        if text.contains(&disabled) {
-            text = text.replacen(&disabled, &original, 1);
+        if text.contains(disabled.trim_end()) {
+            text = text.replacen(disabled.trim_end(), original.trim_end(), 1);
         } else {
             text = format!("{}\n\n{}\n", text.trim_end(), original.trim_end());
         }
@@ -140,7 +155,8 @@ pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
     let found = entries(current)
         .into_iter()
         .filter(|(entry, _)| moved.contains(entry));
-    commenting::disabled(current, &found.flat_map(|(_, lines)| lines).collect())
+    let numbers = found.flat_map(|(_, lines)| lines).collect();
+    disabled(current, &numbers, Mark::of(edit))
 }
 
 /// The text with a further entry, which has the syntax of an item.
@@ -173,9 +189,9 @@ fn with_address(text: &str, line: &str) -> Result<String, String> {
     if address(line).is_some_and(|wanted| server.all("address").any(|value| value == wanted)) {
         return Ok(text.to_owned());
     }
-    let disabled = format!("{MARK}{line}");
-    if text.contains(&disabled) {
-        return Ok(text.replacen(&disabled, line, 1));
+    let is_disabled = |other: &&str| mark::disabled_text(other) == Some(mark::strip(line));
+    if let Some(disabled) = text.lines().find(is_disabled) {
+        return Ok(text.replacen(disabled, line, 1));
     }
     let lines: Vec<_> = text.split_inclusive('\n').collect();
     let head = text_of(&lines, &(1..=*span.end()));

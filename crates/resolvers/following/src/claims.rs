@@ -1,24 +1,22 @@
 //! Decides which names and MACs of its entries a follower may write. A record set has one writer, the first.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{Data, Host, HostFields, HostId, Projection, RecordSet, Removed};
+use hosts::{Data, Host, HostFields, HostId, Projection, RecordSet};
 
 use crate::entries::{Entries, Entry};
-use crate::keys::data_key;
-use crate::plan::{Declined, Follower};
+use crate::keys::keys;
+use crate::plan::Follower;
 use crate::targets::{has_local_target, is_cname_of};
 
 /// The entries, reduced to what the follower may write.
 #[derive(Default)]
-pub(crate) struct Claims<'a> {
+pub(crate) struct Claims {
     pub(crate) rows: Vec<Entry>,
-    /// The sets for which another writer has the same data.
-    pub(crate) shared: Vec<(RecordSet, &'a Entry)>,
     pub(crate) skipped: Vec<SkippedEntry>,
-    pub(crate) declined: Declined,
+    /// The keys of the names that the cluster does not take.
+    pub(crate) refused: BTreeSet<String>,
 }
 
 /// The cluster, as one follower sees it.
@@ -29,9 +27,6 @@ struct Context<'a> {
     own: BTreeSet<HostId>,
     /// The data that the entries give each set.
     wanted: BTreeMap<RecordSet, BTreeSet<&'a Data>>,
-    /// Read only for a name that the follower does not have.
-    removed: OnceCell<Removed>,
-    declined: Option<&'a Declined>,
 }
 
 /// What becomes of one name of an entry.
@@ -42,14 +37,13 @@ enum Claim {
     Skipped(SkipReason),
 }
 
-impl<'a> Claims<'a> {
-    /// `own` are the rows that the follower may change. Without `declined` entries, it also takes what users have removed.
+impl Claims {
+    /// `own` are the rows that the follower may change.
     pub(crate) fn decide(
-        entries: &'a Entries,
+        entries: &Entries,
         hosts: &Projection,
         own: &[&Host],
         follower: Follower<'_>,
-        declined: Option<&Declined>,
     ) -> Self {
         let context = Context {
             entries,
@@ -57,8 +51,6 @@ impl<'a> Claims<'a> {
             follower,
             own: own.iter().map(|row| row.id).collect(),
             wanted: data_by_set(entries.rows.iter().map(|entry| &entry.fields)),
-            removed: OnceCell::new(),
-            declined,
         };
 
         let mut claims = Self::default();
@@ -69,19 +61,17 @@ impl<'a> Claims<'a> {
         claims
     }
 
-    fn add(&mut self, entry: &'a Entry, context: &Context<'_>, leases: &[&Host]) {
+    fn add(&mut self, entry: &Entry, context: &Context<'_>, leases: &[&Host]) {
         let mut granted = BTreeSet::new();
         let mut first_skipped = None;
-        for set in entry.fields.record_sets() {
+        for (set, key) in entry.fields.record_sets().zip(keys(&entry.fields)) {
             match context.claim(&set, &entry.fields) {
                 Claim::Granted => {
                     granted.insert(set.name.hostname);
                 }
-                Claim::Shared => self.shared.push((set, entry)),
+                Claim::Shared => {}
                 Claim::Skipped(reason) => {
-                    if reason == SkipReason::Removed {
-                        self.declined.insert(data_key(&set, &entry.fields));
-                    }
+                    self.refused.insert(key);
                     first_skipped.get_or_insert((set.name, reason));
                 }
             }
@@ -95,6 +85,7 @@ impl<'a> Claims<'a> {
             let is_taken = leases.iter().any(|one| has_mac(one) || has_address(one));
             if !is_shared && (is_taken || row.is_none()) {
                 first_skipped.get_or_insert((entry.fields.name(), SkipReason::LeaseConflict));
+                self.refused.extend(keys(&entry.fields).next());
             }
             if is_taken && let Some(row) = &mut row {
                 row.mac = None;
@@ -139,14 +130,6 @@ impl<'a> Context<'a> {
         if is_shared {
             return Claim::Shared;
         }
-
-        // The owner may give its name an address that the name has had before.
-        let is_change = own
-            .iter()
-            .any(|row| row.data.kind() == entry.data.kind() || is_cname_of(row, entry));
-        if self.is_removed(set, entry, is_change) {
-            return Claim::Skipped(SkipReason::Removed);
-        }
         self.grant(entry)
     }
 
@@ -156,20 +139,6 @@ impl<'a> Context<'a> {
         } else {
             Claim::Skipped(SkipReason::PublicTarget)
         }
-    }
-
-    fn is_removed(&self, set: &RecordSet, entry: &HostFields, is_change: bool) -> bool {
-        let Some(declined) = self.declined else {
-            return false;
-        };
-        if declined.contains(&data_key(set, entry)) {
-            return true;
-        }
-        if is_change {
-            return false;
-        }
-        let removed = self.removed.get_or_init(|| Removed::by_people(self.hosts));
-        removed.has_name_of(entry, &set.name.hostname)
     }
 
     /// The static leases of other writers that the resolver's DHCP server would get.
@@ -185,7 +154,7 @@ impl<'a> Context<'a> {
 
 /// Whether `row` is the host of a machine, and `entry` repeats it or has the other address family. No user has asked for
 /// that host, so it must not keep the machine's IPv6 address out.
-fn is_machine_beside(row: &Host, entry: &HostFields) -> bool {
+pub(crate) fn is_machine_beside(row: &Host, entry: &HostFields) -> bool {
     let is_other_family = !entry.is_record() && row.data.kind() != entry.data.kind();
     row.is_automatic() && (row.data == entry.data || is_other_family)
 }

@@ -1,5 +1,7 @@
 //! Turns the claimed rows into edits, and leaves out those that the leader would reject.
 
+use std::collections::BTreeSet;
+
 use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::error_chain::chain;
 use hosts::{
@@ -8,18 +10,24 @@ use hosts::{
 };
 
 use crate::entries::Entry;
+use crate::heirs;
+use crate::keys::keys;
 
 /// The edits that make `rows` ordinary rows, by removing the tag of their owner.
 pub fn release<'a>(rows: impl IntoIterator<Item = &'a Host>) -> Vec<HostEdit> {
-    let edit = |row: &Host| HostEdit::Update {
+    let edit = |row: &Host| retag(row, row.tags_without_owner());
+    rows.into_iter().map(edit).collect()
+}
+
+pub(crate) fn retag(row: &Host, tags: Tags) -> HostEdit {
+    HostEdit::Update {
         id: row.id,
         patch: HostPatch {
-            tags: Some(row.tags_without_owner()),
+            tags: Some(tags),
             ..HostPatch::default()
         },
         expected: Some(row.version),
-    };
-    rows.into_iter().map(edit).collect()
+    }
 }
 
 /// The edits for the rows of one owner.
@@ -31,6 +39,7 @@ pub(crate) struct Changes<'a> {
 }
 
 /// Makes `own` equal to `wanted`. A changed or renamed host keeps its id, its further tags and its comment.
+/// A row that loses its entry is left to the other resolvers in which it was typed.
 pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> Changes<'a> {
     let likenesses: [fn(&HostFields, &HostFields) -> bool; 3] = [
         |old, new| old.hostname == new.hostname && old.data == new.data,
@@ -50,8 +59,12 @@ pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> 
                 return true;
             };
             let old = old_rows.remove(index);
+            let mut tags = old.tags_without_owner();
+            if old.hostname == new.hostname && old.data == new.data {
+                tags = heirs::with_heirs(tags, old, owner);
+            }
             let fields = HostFields {
-                tags: with_owner(&old.tags_without_owner(), new, owner),
+                tags: with_owner(&tags, new, owner),
                 comment: old.comment.clone(),
                 ..new.clone()
             };
@@ -63,11 +76,14 @@ pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> 
         });
     }
 
+    let wanted_sets = BTreeSet::from_iter(wanted.iter().flat_map(|new| new.fields.record_sets()));
     for old in old_rows {
-        changes.deletions.push(HostEdit::Delete {
+        let is_replaced = old.record_sets().any(|set| wanted_sets.contains(&set));
+        let bequest = heirs::bequest(old, owner).filter(|_| !is_replaced);
+        changes.deletions.push(bequest.unwrap_or(HostEdit::Delete {
             id: old.id,
             expected: Some(old.version),
-        });
+        }));
     }
     for entry in new_rows {
         let fields = HostFields {
@@ -86,6 +102,7 @@ pub(crate) fn accepted(
     releases: Vec<HostEdit>,
     changes: Changes<'_>,
     skipped: &mut Vec<SkippedEntry>,
+    refused: &mut BTreeSet<String>,
 ) -> Vec<HostEdit> {
     let mut edits = releases;
     edits.extend(changes.deletions);
@@ -105,6 +122,7 @@ pub(crate) fn accepted(
         if let [(_, entry)] = group.as_slice() {
             let reason = SkipReason::Unsupported(chain(&rejection));
             skipped.push(entry.skipped(entry.fields.name().to_string(), reason));
+            refused.extend(keys(&entry.fields));
         } else {
             let second_half = group.split_off(group.len() / 2);
             groups.extend([second_half, group]);

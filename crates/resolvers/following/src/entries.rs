@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dnsmasq::{Key, SYSTEM_HOSTS, Settings};
-use entries::{Remark, Syntax, Unreadable, loopback_entries, own_rows};
+use dnsmasq::{Key, Line, SYSTEM_HOSTS, Settings};
+use entries::{Marks, Remark, Syntax, Unreadable, loopback_entries, own_rows};
 use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::{Address, HostFields, RecordType, Tags};
 
@@ -24,8 +24,14 @@ pub struct Entries {
     pub local_leases: Vec<(Address, SkippedEntry)>,
     /// The domains in which dnsmasq answers the names of its leases, in lower case.
     pub lease_domains: BTreeSet<String>,
+    /// Whether the DHCP server is off, so that the static leases are no rows.
+    pub lacks_dhcp: bool,
     /// The rows that the next boot removes from the files.
     pub transient: Transient,
+    /// The numbers of all marks in the files or in the settings of uci, on disabled and on enabled entries.
+    pub marks: BTreeSet<u64>,
+    /// The lines that 0.10.0 has disabled, without the `# moved to router-hosts: ` before them, and trimmed.
+    pub old_marks: BTreeSet<String>,
 }
 
 /// Rows that only a generated /etc/hosts has, and not its template (ADR 89), each as `NAME TYPE`.
@@ -94,11 +100,21 @@ impl Entries {
             let lease = skipped(remark).map(|entry| (address, entry));
             entries.local_leases.extend(lease);
         }
+        entries.lacks_dhcp = true;
         for file in files.iter().filter(|file| file.syntax == Syntax::Dnsmasq) {
+            let mut options = file.text.lines().filter_map(Line::parse);
+            entries.lacks_dhcp &= options.all(|option| Key::of(&option.name) != Key::DhcpRange);
             let settings = Settings::of_file(&file.text);
             let domains = settings.domains().map(str::to_ascii_lowercase);
             entries.lease_domains.extend(domains);
         }
+
+        let mut marks = Marks::default();
+        for list in lists {
+            marks.add(list.syntax, &list.text);
+        }
+        entries.marks = marks.numbers;
+        entries.old_marks = marks.old;
         Ok(entries)
     }
 
@@ -209,6 +225,31 @@ mod tests {
         ] {
             let entries = Entries::of(&[list(path, syntax, text)]).unwrap();
             assert_eq!(entries.rows[0].place, place);
+        }
+    }
+
+    #[test]
+    fn an_enabled_line_is_the_plain_entry_and_keeps_its_mark() {
+        let dhcp = list("/dhcp", Syntax::Dnsmasq, "dhcp-range=10.0.0.100,10.0.0.200");
+        for (syntax, line) in [
+            (Syntax::Hosts, "10.0.0.8 nas.lan"),
+            (Syntax::Dnsmasq, "host-record=nas.lan,10.0.0.8"),
+            (Syntax::Dnsmasq, "address=/apps.lan/10.0.0.8"),
+            (Syntax::DhcpHosts, "02:00:00:00:00:08,10.0.0.8,nas"),
+            (Syntax::Ethers, "02:00:00:00:00:08 10.0.0.8"),
+            (Syntax::Unbound, "local-data: \"nas.lan. A 10.0.0.8\""),
+        ] {
+            let read =
+                |text: &str| Entries::of(&[list("/names", syntax, text), dhcp.clone()]).unwrap();
+            let enabled =
+                format!("{line} # router-hosts 41: to enable it, remove only the first #");
+            assert_eq!(read(&enabled).rows, read(line).rows, "{line}");
+            assert_eq!(read(&enabled).marks, [41].into(), "{line}");
+
+            let disabled = read(&format!("#{enabled}\n# moved to router-hosts: {line}"));
+            assert_eq!(disabled.rows, [], "{line}");
+            assert_eq!(disabled.marks, [41].into(), "{line}");
+            assert_eq!(disabled.old_marks, [line.to_owned()].into());
         }
     }
 

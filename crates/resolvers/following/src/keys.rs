@@ -1,6 +1,6 @@
 //! Identifies one name of an entry with its data, in stored states and between a node and the job that disables entries.
 
-use hosts::{HostFields, Mac, RecordSet};
+use hosts::{HostFields, Mac, RecordName, RecordSet};
 
 use crate::entries::{Entries, Entry};
 use crate::targets::is_cname_of;
@@ -10,7 +10,12 @@ pub fn keys(row: &HostFields) -> impl Iterator<Item = String> {
     row.record_sets().map(|set| key(&set, row))
 }
 
-/// The key without a MAC, as [`crate::Declined`] stores it.
+/// The name in a `key`.
+pub(crate) fn name_in(key: &str) -> Option<RecordName> {
+    key.split(' ').next()?.parse().ok()
+}
+
+/// The key without a MAC.
 pub(crate) fn data_key(set: &RecordSet, row: &HostFields) -> String {
     format!("{} {} {}", set.name, row.data.kind(), row.data)
 }
@@ -53,6 +58,10 @@ impl<'a> EntryName<'a> {
             }
         }
         names
+    }
+
+    pub(crate) fn is_alias(&self) -> bool {
+        self.set.name.hostname != self.entry.fields.hostname
     }
 
     pub(crate) fn equals(&self, row: &HostFields) -> bool {

@@ -19,11 +19,11 @@ pub struct Outdated {
     pub keys: BTreeSet<String>,
     /// Whether the cluster has the other names of these groups, so that nothing is lost with them.
     pub is_ready: bool,
-    /// The old copies that are new in this reading. A user may have typed them on purpose.
+    /// The entries among them that are new in this reading. A user may have typed them on purpose.
     pub returned: Vec<OldCopy>,
 }
 
-/// One name of an entry whose data an edit elsewhere had ended.
+/// One name of a new entry that counts as older than the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OldCopy {
     pub set: RecordSet,
@@ -45,7 +45,7 @@ impl OldCopy {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FixedNames {
     pub place: String,
-    /// The obstacle; empty without consent.
+    /// The obstacle.
     pub why: String,
     pub names: Vec<String>,
 }

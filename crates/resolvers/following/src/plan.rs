@@ -2,55 +2,50 @@
 
 use std::collections::BTreeSet;
 
-use findings::faults::following::{RepeatedEntry, SkippedEntry};
+use findings::faults::following::SkippedEntry;
 use hosts::failover::Site;
 use hosts::{
-    Address, DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName, Tag,
-    Tags,
+    Address, DeletionGuard, Home, Host, HostEdit, HostFields, Origin, Owner, Projection,
+    RecordName, RecordSet, Tag, Tags,
 };
 use serde::{Deserialize, Serialize};
 
-use crate::adoption::{self, Adoption};
+use crate::adoption::Adoption;
 use crate::claims::Claims;
-use crate::consent::Consent;
-use crate::edits;
 use crate::effect::Effect;
 use crate::entries::{Entries, Entry, Transient, key};
+use crate::kept::KeptName;
 use crate::keys::{EntryName, keys};
-use crate::last_edit::{LastEdits, old_copies};
+use crate::last_edit::LastEdits;
+use crate::obstacles::Obstacles;
 use crate::outdated::{FixedNames, Outdated};
-use crate::sightings::Sightings;
+use crate::reading::{LastReading, Stored, Waiting};
 use crate::split::{Part, link_aliases, split};
-use crate::typed;
+use crate::{edits, heirs, typed};
 
-/// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`.
-pub type Declined = BTreeSet<String>;
-
-/// What one plan leaves for the next. The follower stores it, because the history forgets, and so does a boot.
+/// What one plan leaves for the next. The follower stores it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(from = "Stored")]
 pub struct Memory {
-    pub declined: Declined,
     /// The rows that have come from transient entries.
-    #[serde(default)]
     pub transient: Transient,
-    /// The revisions at which the present orphans have lost their resolver.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub orphaned_at: BTreeSet<u64>,
-    /// `None` in a state of version 0.9.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sightings: Option<Sightings>,
+    /// `None` before the first reading.
+    pub reading: Option<LastReading>,
+    /// Until the first plan after an upgrade: the entries that stayed out because a user had removed them from the cluster,
+    /// each as `NAME TYPE DATA`. Version 0.10 needs this field to open the file.
+    pub declined: BTreeSet<String>,
 }
 
-/// Why a follower plans. Only after [`Self::Reading`] does a missing entry mean that a user has deleted it.
+/// What has become of the files since the stored reading.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum Occasion {
-    /// The files or the cluster have changed.
+    /// A person or a deployment may have edited them.
     Reading,
-    /// The cluster was restored, or the router was reset or restored.
-    Replacement,
-    /// The node has no memory of this resolver. If that has no rows either, a user has just switched following on.
-    NoMemory,
-    /// A user has run `dns follow`, or has undone a migration.
+    /// A sync has replaced them. It changes only names that live here, and none that was typed here since the last one.
+    Sync,
+    /// They are older than the cluster: this is the first reading, or they or the cluster were restored.
+    Restore,
+    /// A user has run `dns follow`, after which no missing entry deletes its name.
     Request,
 }
 
@@ -60,12 +55,14 @@ pub struct Follower<'a> {
     pub owner: &'a Owner,
     /// The site of the resolver.
     pub site: Option<&'a Site>,
-    pub consent: &'a Consent,
+    pub obstacles: &'a Obstacles,
     pub occasion: Occasion,
     /// Whether an entry that the reading lacks is really gone.
     pub is_settled: bool,
     /// [`Plan::memory`] of the previous plan.
     pub memory: &'a Memory,
+    /// At the first plan of a process: the cluster as the node had it at its start. Edits were made against that.
+    pub known: Option<&'a Projection>,
     /// The transient rows that the files have lacked since the node started. A boot has removed them, and no user.
     pub lost_at_boot: &'a Transient,
     /// The static leases of these addresses belong into the resolver, because a node needs its own before the cluster runs.
@@ -77,23 +74,27 @@ pub struct Follower<'a> {
 pub struct Plan {
     /// One change that the leader accepts from [`Owner::author`], inside `Command::IfUnchanged`.
     pub edits: Vec<HostEdit>,
-    /// Whether the rows that these edits leave without an owner are orphans.
-    pub leaves_orphans: bool,
+    /// Whether the rows that these edits leave without an owner [await their entries](Projection::awaits_entry).
+    pub awaits_entries: bool,
     /// Whether the edits only prepare rows for an adoption, or for a typed entry. The next plan then has the same occasion.
     pub is_preparation: bool,
-    /// Whether [`Self::memory`] gives new entries the revision of the plan. That must be the newest one, or an earlier edit
-    /// elsewhere would count as the later one.
-    pub dates_entries: bool,
+    /// Whether [`Self::memory`] forgets an outdated entry. The job brings that back if the resolver does not start without it.
+    pub forgets_outdated: bool,
     pub effect: Effect,
     /// The number of lost rows, if they are too many. There are no edits then.
     pub held: Option<usize>,
     /// The entries that the cluster does not take.
     pub skipped: Vec<SkippedEntry>,
-    /// The entries whose deletion would do nothing, unless that is normal.
-    pub repeated: Vec<RepeatedEntry>,
+    /// The names that were typed here with other data than the cluster has. The resolver answers only its entries for them.
+    pub edited: BTreeSet<RecordSet>,
+    /// The entries that have just left the files, while their names stay because they live elsewhere.
+    pub kept: Vec<KeptName>,
     pub outdated: Outdated,
     pub fixed: Vec<FixedNames>,
+    /// The memory once the edits are committed.
     pub memory: Memory,
+    /// The memory until then. It has the data against which each edit was made.
+    pub interim: Memory,
     /// The number of rows that the owner has before the edits.
     pub rows: usize,
 }
@@ -101,8 +102,8 @@ pub struct Plan {
 impl Plan {
     /// The origin of its change.
     pub const fn origin(&self) -> Origin {
-        if self.leaves_orphans {
-            Origin::Orphaning
+        if self.awaits_entries {
+            Origin::Release
         } else {
             Origin::Following
         }
@@ -122,64 +123,88 @@ impl Plan {
             ..self
         }
     }
+
+    /// Notes the entries that the cluster has not had, also for the plan after a preparation.
+    fn note(&mut self, last: &LastEdits<'_>) {
+        self.edited = last
+            .typed
+            .iter()
+            .map(|typed| typed.name.set.clone())
+            .collect();
+        let (Some(interim), Some(prepared)) = (&mut self.interim.reading, &mut self.memory.reading)
+        else {
+            return;
+        };
+        interim
+            .waiting
+            .retain(|key, _| interim.entries.contains(key));
+        interim.waiting.extend(last.waiting.clone());
+        prepared.waiting.clone_from(&interim.waiting);
+    }
 }
 
 impl<'a> Follower<'a> {
-    /// `None` at a first reading, in which no entry counts as typed.
-    pub(crate) fn previous_reading(&self) -> Option<&'a Sightings> {
-        if self.occasion != Occasion::Reading {
+    /// The reading that the files are compared with.
+    pub(crate) fn stored(&self) -> Option<&'a LastReading> {
+        if self.occasion == Occasion::Restore {
             return None;
         }
-        self.memory.sightings.as_ref()
+        self.memory.reading.as_ref()
+    }
+
+    /// At a sync, the names that it must not change.
+    pub(crate) fn typed_before_sync(&self) -> BTreeSet<RecordName> {
+        match self.stored() {
+            Some(stored) if self.occasion == Occasion::Sync => stored.typed_names(),
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// Whether a missing entry can delete its name.
+    const fn deletes(&self) -> bool {
+        matches!(self.occasion, Occasion::Reading | Occasion::Sync)
     }
 }
 
 /// Plans the change that follows `entries`. It reads all rows of `hosts` twice.
 pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Plan {
     let rows = hosts.hosts().chain(hosts.records());
-    let owned = rows.filter(|row| row.is_owned_by(follower.owner));
-    let mut own: Vec<&Host> = owned.map(|row| &**row).collect();
-    let fixed = follower.consent.fixed_groups(entries);
+    let is_own =
+        |row: &Host| row.is_owned_by(follower.owner) || is_inherited(row, entries, follower);
+    let mut own = Vec::from_iter(rows.map(|row| &**row).filter(|row| is_own(row)));
+    let fixed = follower.obstacles.fixed_groups(entries);
     let mut plan = Plan {
         rows: own.len(),
         fixed: FixedNames::of(&entries.rows, &fixed),
         memory: Memory {
             transient: transient_rows(entries, &own, follower),
-            orphaned_at: adoption::orphaned_at(hosts, follower.memory),
             ..follower.memory.clone()
         },
+        interim: follower.memory.clone(),
         ..Plan::default()
     };
-    let is_requested = match follower.occasion {
-        Occasion::Request => true,
-        Occasion::NoMemory => own.is_empty(),
-        Occasion::Reading | Occasion::Replacement => false,
-    };
-    let revives = is_requested && own.is_empty();
 
-    let orphans = Vec::from_iter(own.extract_if(.., |row| is_orphaned(row, entries, follower)));
+    let protected = follower.typed_before_sync();
+    let only_moves = |row: &mut &Host| only_moves(row, entries, follower, &protected);
+    let released = Vec::from_iter(own.extract_if(.., only_moves));
     // Rows count, and not names: a new domain renames all names, and loses none.
     let kept = entries.rows.len();
     let lost = own.len().saturating_sub(kept);
-    if follower.occasion == Occasion::Reading && DeletionGuard::FOLLOWED_ROWS.holds(lost, kept) {
+    if follower.deletes() && DeletionGuard::FOLLOWED_ROWS.holds(lost, kept) {
         plan.held = Some(lost);
         return plan;
     }
 
-    // With consent, old copies are among the outdated entries.
     let names = EntryName::all(entries);
-    let mut last = LastEdits::default();
-    let mut declined = None;
-    if follower.consent.is_given() {
-        let orphaned_at = &plan.memory.orphaned_at;
-        last = LastEdits::decide(entries, &names, hosts, &own, follower, orphaned_at);
-    } else if !revives {
-        declined = Some(&follower.memory.declined | &old_copies(&names, hosts, follower));
-    }
+    let last = LastEdits::decide(entries, &names, hosts, &own, follower, &fixed);
+    plan.note(&last);
     plan.outdated = Outdated::of(&last, &names, &fixed);
     let typed_rows = Vec::from_iter(last.typed.iter().map(|typed| typed::alone(typed.name)));
-    let edits = typed::preparation(&last, &names, hosts, follower.owner);
+    let (edits, written) = typed::preparation(&last, &names, hosts, follower.owner);
     if !edits.is_empty() {
+        if let Some(prepared) = &mut plan.memory.reading {
+            prepared.note_written(&written, &names);
+        }
         return plan.preparing(edits, typed_rows);
     }
 
@@ -200,15 +225,14 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
         return plan.preparing(links, typed_rows);
     }
 
-    let adoption = Adoption::new(&live, hosts, &own, follower, &plan.memory.orphaned_at);
-    let adopted = adoption.select(is_requested, &last);
+    let adopted = Adoption::new(&live, hosts, &own, follower.owner).select(&last, &outdated_sets);
     if !adopted.splits.is_empty() {
-        plan.leaves_orphans = adopted.splits_orphans;
+        plan.awaits_entries = adopted.awaits_entries;
         return plan.preparing(adopted.splits, typed_rows);
     }
     own.extend(adopted.rows);
 
-    let mut claims = Claims::decide(&live, hosts, &own, follower, declined.as_ref());
+    let mut claims = Claims::decide(&live, hosts, &own, follower);
     for entry in &mut claims.rows {
         if !fixed.contains_key(&entry.group) {
             entry.fields.tags = Tags::new(vec![Tag::movable()]).expect("it is only one tag");
@@ -216,10 +240,18 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     }
     let changes = edits::changes(&own, &claims.rows, follower.owner);
     plan.skipped = claims.skipped;
-    plan.leaves_orphans = !orphans.is_empty();
+    plan.awaits_entries = !released.is_empty();
     plan.outdated.is_ready = moved.is_empty();
-    let releases = edits::release(orphans.into_iter().chain(moved));
-    plan.edits = edits::accepted(hosts, follower.owner, releases, changes, &mut plan.skipped);
+    let releases = edits::release(released.into_iter().chain(moved));
+    let mut refused = claims.refused;
+    plan.edits = edits::accepted(
+        hosts,
+        follower.owner,
+        releases,
+        changes,
+        &mut plan.skipped,
+        &mut refused,
+    );
     plan.effect = Effect::of(&plan.edits, hosts);
     plan.skipped.extend(entries.local.iter().cloned());
     for (address, lease) in &entries.local_leases {
@@ -228,22 +260,61 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
         }
     }
 
-    // An entry that is missing for a moment stays declined.
-    if follower.is_settled || follower.occasion != Occasion::Reading {
-        plan.memory.declined.clear();
+    let next = next_reading(entries, &names, &last, &refused, follower);
+    if follower.occasion == Occasion::Reading
+        && let Some(stored) = follower.stored()
+    {
+        plan.kept = KeptName::all(stored, &next, hosts, follower.owner);
     }
-    plan.memory.declined.extend(claims.declined);
-    let outdated_keys = outdated.iter().map(|name| name.key.clone()).collect();
-    let is_new = |name: &EntryName<'_>| {
-        let mut earlier = follower.previous_reading().into_iter();
-        !is_outdated(name.entry) && earlier.any(|previous| !previous.since.contains_key(&name.key))
-    };
-    plan.dates_entries = follower.consent.is_given() && names.iter().any(is_new);
-    let previous = follower.previous_reading().cloned().unwrap_or_default();
-    let sightings = previous.after(&names, outdated_keys, hosts, follower);
-    plan.repeated = adoption.repeated(&claims.shared, &sightings);
-    plan.memory.sightings = Some(sightings);
+    // A leader of version 0.10 rejects these edits, which must hold back no other.
+    if plan.edits.is_empty() {
+        let live = Vec::from_iter(names.iter().filter(|name| !is_outdated(name.entry)));
+        plan.edits = heirs::tag_edits(&live, &next.typed, &last, hosts, follower);
+    }
+    plan.forgets_outdated = follower
+        .stored()
+        .is_some_and(|stored| stored.is_forgotten_by(&next));
+    plan.memory.reading = Some(next);
+    plan.memory.declined.clear();
     plan
+}
+
+/// The stored reading once the cluster has all `names` but the `refused` ones.
+fn next_reading(
+    entries: &Entries,
+    names: &[EntryName<'_>],
+    last: &LastEdits<'_>,
+    refused: &BTreeSet<String>,
+    follower: Follower<'_>,
+) -> LastReading {
+    let blank = LastReading::default();
+    let stored = follower.memory.reading.as_ref().unwrap_or(&blank);
+    let mut next = stored.next(entries, names, follower.is_settled);
+    for EntryName { key, entry, .. } in names {
+        if last.outdated.contains_key(&entry.group) {
+            next.outdated.insert(key.clone());
+            continue;
+        }
+        if refused.contains(key) || last.unsettled.contains(key) {
+            let waiting = last.waiting.get(key).cloned().unwrap_or(Waiting::Old);
+            next.waiting.insert(key.clone(), waiting);
+        }
+        let was_typed = follower.occasion != Occasion::Sync && stored.typed.contains(key);
+        if was_typed || last.is_edit(key) {
+            next.typed.insert(key.clone());
+        }
+    }
+    next
+}
+
+/// Whether the home of `row` has left it to this resolver, whose entry was deleted before it could take the row.
+fn is_inherited(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
+    let was_typed = |stored: &LastReading| keys(row).all(|key| stored.typed.contains(&key));
+    row.is_also_in(follower.owner)
+        && row.home() == Home::Cluster
+        && follower.deletes()
+        && follower.stored().is_some_and(was_typed)
+        && !is_in_files(row, entries)
 }
 
 /// The names of the `moved` rows that `live` entries still have, as a host whose CNAME has become an old copy.
@@ -264,20 +335,25 @@ fn staying_parts<'a>(moved: &[&'a Host], live: &Entries) -> Vec<Part<'a>> {
     parts
 }
 
-/// Whether an own `row` has lost its entry, although no user has deleted that.
-fn is_orphaned(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
-    if follower.occasion != Occasion::Reading {
+/// Whether an own `row` has lost its entry, although no user has deleted that. A sync deletes no `protected` name.
+fn only_moves(
+    row: &Host,
+    entries: &Entries,
+    follower: Follower<'_>,
+    protected: &BTreeSet<RecordName>,
+) -> bool {
+    if !follower.deletes() || row.record_sets().any(|set| protected.contains(&set.name)) {
         return !is_in_files(row, entries);
     }
     if follower.lost_at_boot.contains(&key(row)) {
         return true;
     }
 
-    // A user can delete only what the previous reading had. A backup of the machine can be older than the row, and a
+    // A user can delete only what the stored reading had. A backup of the machine can be older than the row, and a
     // rollback can give the resolver a row again whose entry is disabled.
     let is_unseen = follower
-        .previous_reading()
-        .is_some_and(|previous| keys(row).any(|key| !previous.since.contains_key(&key)));
+        .stored()
+        .is_some_and(|stored| keys(row).any(|key| !stored.entries.contains(&key)));
     if !is_unseen {
         return false;
     }
@@ -290,7 +366,7 @@ fn is_orphaned(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
 fn transient_rows(entries: &Entries, own: &[&Host], follower: Follower<'_>) -> Transient {
     let owned = BTreeSet::from_iter(own.iter().map(|row| key(row)));
     let mut rows = entries.transient.clone();
-    if follower.occasion == Occasion::Reading {
+    if follower.deletes() {
         rows.retain(|row| follower.memory.transient.contains(row) || !owned.contains(row));
     }
     // These still wait for their release.

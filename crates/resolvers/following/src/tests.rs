@@ -4,6 +4,8 @@ mod adoption;
 mod histories;
 mod last_edit;
 mod last_edit_histories;
+mod resolver;
+mod stories;
 
 use entries::{SettingsFile, Syntax};
 use findings::faults::following::SkipReason;
@@ -12,8 +14,10 @@ use hosts::{
     Projection, Rejection, RequestId, Revision, Stamp, Timestamp, decide,
 };
 
-use crate::Occasion::{Reading, Replacement, Request};
-use crate::{Consent, Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};
+use crate::Occasion::{Reading, Request, Restore};
+use crate::{
+    Effect, Entries, Follower, Memory, Obstacles, Occasion, Plan, Transient, plan, release,
+};
 
 const NODE_ADDRESS: &str = "10.0.0.253";
 
@@ -72,7 +76,7 @@ impl Cluster {
         self.by_user(deletions).unwrap();
     }
 
-    /// Commits plans for these options of dnsmasq until one is empty. Returns the first that is no preparation.
+    /// Commits plans for these options of a read-only dnsmasq without a stored reading, until one is empty. Returns the first that is no preparation.
     fn follow(&mut self, node: &str, options: &str, mut occasion: Occasion) -> Plan {
         let owner = Owner::of_resolver(node);
         let mut first = None;
@@ -120,7 +124,8 @@ fn plan_for(
     let follower = Follower {
         owner,
         site: None,
-        consent: &Consent::Missing,
+        obstacles: &Obstacles::read_only(),
+        known: None,
         occasion,
         is_settled: true,
         memory,
@@ -287,23 +292,6 @@ fn another_target_of_a_cname_is_a_change_but_one_address_less_or_a_lost_mac_is_a
 }
 
 #[test]
-fn the_first_writer_keeps_a_name_and_the_next_one_gets_it_afterwards() {
-    let mut cluster = Cluster::default();
-    cluster.follow("a", NAS, Request);
-    assert_eq!(skipped(&cluster.follow("b", NAS, Request)), []);
-
-    let other = "host-record=nas.lan,10.0.0.8";
-    let contradicted = cluster.follow("b", other, Reading);
-    assert_eq!(skipped(&contradicted), [("nas.lan", &SkipReason::Conflict)]);
-    assert_eq!(contradicted.skipped[0].place, "/etc/dnsmasq.conf:1");
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=a"]);
-
-    cluster.follow("a", "", Reading);
-    cluster.follow("b", NAS, Reading);
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=b"]);
-}
-
-#[test]
 fn a_host_with_a_site_keeps_no_name_from_a_resolver() {
     let mut cluster = Cluster::default();
     cluster.add(host("nas.lan", "10.2.0.7"));
@@ -443,37 +431,33 @@ fn a_resolver_with_more_than_10000_rows_is_not_followed() {
 }
 
 #[test]
-fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
-    let options = format!("{NAS} txt-record=note.lan,hello");
+fn a_first_reading_changes_no_name_from_elsewhere_and_revives_none() {
     let mut cluster = Cluster::default();
-    cluster.follow("a", &options, Request);
-    cluster.delete("nas.lan");
+    cluster.follow("a", &format!("{NAS} txt-record=note.lan,hello"), Request);
     cluster.delete("note.lan");
-    let second = cluster.follow("a", &options, Reading);
-    let removed = &SkipReason::Removed;
+
+    let old = "host-record=nas.lan,10.0.0.8 txt-record=note.lan,hello host-record=pc.lan,10.0.0.9";
+    let outdated = cluster.follow("b", old, Restore).outdated.entries;
+    let places = Vec::from_iter(
+        outdated
+            .iter()
+            .map(|it| format!("{} {}", it.name, it.place)),
+    );
     assert_eq!(
-        skipped(&second),
-        [("nas.lan", removed), ("note.lan", removed)]
+        places,
+        [
+            "nas.lan /etc/dnsmasq.conf:1",
+            "note.lan /etc/dnsmasq.conf:2"
+        ]
     );
-
-    let owner = Owner::of_resolver("a");
-    let without_history = plan_for(
-        &owner,
-        &options,
-        &Projection::new(),
-        Reading,
-        &second.memory,
+    assert_eq!(
+        cluster.rows(),
+        ["nas.lan 10.0.0.7 resolver=a", "pc.lan 10.0.0.9 resolver=b"]
     );
-    assert_eq!(without_history.edits, []);
-    assert_eq!(without_history.memory.declined, second.memory.declined);
-
-    // The user asks for these entries.
-    cluster.follow("a", &options, Request);
-    assert_eq!(cluster.rows().len(), 2);
 }
 
 #[test]
-fn a_removed_cname_returns_only_with_a_new_target() {
+fn a_first_reading_revives_a_removed_cname_only_with_a_new_target() {
     let hosts = format!("{NAS} host-record=cam.lan,10.0.0.8");
     for (target, is_taken) in [("cam.lan", false), ("nas.lan", true), ("tv.lan", true)] {
         let mut cluster = Cluster::default();
@@ -483,9 +467,13 @@ fn a_removed_cname_returns_only_with_a_new_target() {
         cluster.delete("files.lan");
 
         let options = format!("{hosts} cname=files.lan,{target}");
-        let planned = cluster.follow("a", &options, Reading);
-        assert_eq!(planned.skipped.is_empty(), is_taken, "{target}");
-        assert_eq!(planned.edits.is_empty(), !is_taken, "{target}");
+        let planned = cluster.follow("a", &options, Restore);
+        assert_eq!(planned.outdated.entries.is_empty(), is_taken, "{target}");
+        assert_eq!(
+            cluster.rows_named("files.lan").is_empty(),
+            !is_taken,
+            "{target}"
+        );
     }
 }
 
@@ -498,11 +486,7 @@ fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
         &format!("{NAS} cname=files.lan,nas.lan {both}"),
         Request,
     );
-    cluster.follow(
-        "a",
-        &format!("{NAS} host-record=pc.lan,10.0.0.6"),
-        Replacement,
-    );
+    cluster.follow("a", &format!("{NAS} host-record=pc.lan,10.0.0.6"), Restore);
     assert_eq!(
         cluster.rows(),
         [
@@ -532,7 +516,8 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
             lost_at_boot = &memory.transient - &entries.keys();
         }
         let follower = Follower {
-            consent: &Consent::Missing,
+            obstacles: &Obstacles::read_only(),
+            known: None,
             is_settled: true,
             owner: &owner,
             site: None,

@@ -1,37 +1,39 @@
 //! The changes that come before a follower can give a typed name its data: releasing the rows of the former resolver, and
 //! writing the names that stay in the cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::{Aliases, Host, HostEdit, HostFields, Owner, Projection, RecordSet};
 
 use crate::claims::rows_of;
-use crate::edits::{release, try_edits};
+use crate::edits::try_edits;
+use crate::heirs;
 use crate::keys::{EntryName, mac_in, says_all_of};
 use crate::last_edit::{LastEdits, Typed};
 
-/// The edits that prepare the next plan; none once the follower can take all typed names as rows of its own.
-pub(crate) fn preparation(
-    last: &LastEdits<'_>,
+/// The edits that prepare the next plan; none once the follower can take all typed names as rows of its own. Also returns
+/// the names whose data they write.
+pub(crate) fn preparation<'a>(
+    last: &LastEdits<'a>,
     names: &[EntryName<'_>],
     hosts: &Projection,
     owner: &Owner,
-) -> Vec<HostEdit> {
-    // The leader rejects any other edit of a followed row.
+) -> (Vec<HostEdit>, Vec<&'a EntryName<'a>>) {
+    // The leader rejects any other edit of a followed row. Without the tag, its resolver would take it back at once.
     let mut touched = BTreeSet::new();
     let rows = last.typed.iter().flat_map(|typed| &typed.rows).copied();
-    let releases =
-        release(rows.filter(|row| row.followed_from().is_some() && touched.insert(row.id)));
+    let followed = rows.filter(|row| row.followed_from().is_some() && touched.insert(row.id));
+    let releases = Vec::from_iter(followed.map(|row| heirs::reserve(row, owner)));
     if !releases.is_empty() {
-        return releases;
+        return (releases, Vec::new());
     }
 
     let mut edits = Vec::new();
-    let mut written = BTreeSet::new();
+    let mut written = BTreeMap::new();
     for typed in last.typed.iter().filter(|typed| typed.stays_in_cluster) {
         // A second edit of a set or a row waits for the next plan.
         let is_touched = typed.rows.iter().any(|row| touched.contains(&row.id));
-        if is_touched || written.contains(&typed.name.set) {
+        if is_touched || written.contains_key(&typed.name.set) {
             continue;
         }
         let Some(wanted) = wanted_row(typed.name, last, hosts) else {
@@ -41,12 +43,12 @@ pub(crate) fn preparation(
         edits.extend(write(typed, wanted, names));
         if try_edits(hosts, owner, &edits).is_ok() {
             touched.extend(typed.rows.iter().map(|row| row.id));
-            written.insert(&typed.name.set);
+            written.insert(&typed.name.set, typed.name);
         } else {
             edits.truncate(known);
         }
     }
-    edits
+    (edits, written.into_values().collect())
 }
 
 /// The row for one `name`. A further name of an outdated host becomes a CNAME, and so gets the present address.

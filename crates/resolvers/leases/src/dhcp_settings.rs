@@ -166,11 +166,6 @@ impl<'a> DhcpSettings<'a> {
             .collect()
     }
 
-    /// Its own reservations, each as a [`HostEntry`] takes it.
-    pub fn entries(&self) -> impl Iterator<Item = &'a str> {
-        self.entries.iter().copied()
-    }
-
     /// Its ranges of IPv4 addresses.
     pub fn ranges(&self) -> &[Range] {
         &self.ranges

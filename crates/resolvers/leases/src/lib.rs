@@ -18,7 +18,6 @@ mod file;
 mod grant;
 mod isc;
 mod kea;
-pub mod lease_edits;
 mod lines;
 mod list;
 mod names;

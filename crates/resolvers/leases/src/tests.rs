@@ -3,7 +3,6 @@
 mod agreement;
 mod containers;
 mod files;
-mod lease_edits;
 mod lines;
 mod lists;
 mod reservations;

@@ -11,10 +11,15 @@ mod batch;
 mod control;
 mod coverage;
 mod data_file;
+mod edited;
 mod inherited;
 mod pending;
 mod redirects;
+mod runtime_names;
 pub mod settings;
+
+pub use edited::EditedNames;
+pub use runtime_names::names_beside_cluster;
 
 use crate::Files;
 use batch::{Batch, Update};

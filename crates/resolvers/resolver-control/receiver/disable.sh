@@ -1,5 +1,5 @@
 #!/bin/sh
-# The requests `entries` and `disable` of the receiver, which turn the router's own entries into comments (ADR 90).
+# The requests `entries` and `disable` of the receiver, which turn the router's own entries into comments (ADR 86).
 #
 # They need the file `allow-edits` in this directory, which no request can create. The node gives only positions in a listing
 # of this script. /etc/router-hosts-copy/disabled keeps the lines, because `uci commit` drops comments.
@@ -27,6 +27,34 @@ user_files() (
     done
 )
 
+# marks_in FILE: the marks of its disabled and enabled lines and of our section, and the lines that version 0.10.0 has disabled.
+marks_in() {
+    awk -v mark="$mark_pattern" '
+        (bytes += length($0) + 1) > 524288 { exit }
+        sub(/^# moved to router-hosts: /, "") { print "old-mark", $0; next }
+        match($0, mark) { $0 = substr($0, RSTART); is_marked = 1 }
+        is_marked || $1 == "option" && $2 == "router_hosts_marks" {
+            gsub(/[^0-9]+/, " ")
+            for (i = 1; i <= NF; i++) print "mark", $i
+            is_marked = 0
+        }' <"$1"
+}
+
+# Sets $marks to those of the user's files: the last 1,000 numbers, and 32 KiB of lines. Call it after the entries are read, so
+# that a missing one has its mark. The marks of /etc/config/dhcp change only when OpenWrt generates its files with the entries.
+# shellcheck disable=SC2034 # the receiver prints the marks
+read_marks() {
+    if [ "$kind" = openwrt ] && [ -e /etc/config/dhcp ] && [ "$generation" != "$marked_generation" ]; then
+        marked_generation=$generation
+        uci_marks=$(marks_in /etc/config/dhcp)
+    fi
+    marks=$({
+        printf '%s\n' "$uci_marks"
+        user_files | while read -r syntax file; do [ "$syntax" = uci ] || marks_in "$file"; done
+    } | sort -ru | awk '
+        $1 == "mark" && ++count <= 1000 || $1 == "old-mark" && (bytes += length($0) + 1) <= 32768')
+}
+
 # `test -w` of BusyBox is always true for root. OpenWrt would copy a file into its overlay for this test.
 is_writable() { [ "$kind" = openwrt ] || (: >>"$1") 2>/dev/null; }
 
@@ -35,9 +63,10 @@ list_entries() {
     find_more_hosts
     user_files | while read -r syntax file; do
         if is_writable "$file"; then echo "file $syntax writable $file"; else echo "file $syntax read-only $file"; fi
-        awk '
+        awk -v mark="$mark_pattern" '
             (bytes += length($0) + 1) > 262144 { exit }
             /^[ \t\r]*(#|$)/ { next }
+            { sub(mark, "") }
             /^(address|local|server)=\/.*[\/#]$|^address=.*\/(0[.]0[.]0[.]0|::)$|^(0[.]0[.]0[.]0|127[.][0-9.]*|::1?)[ \t]/ {
                 if (++blocks > 256) next
             }
@@ -116,7 +145,7 @@ must_wait() { cause=$(cause_to_wait) && [ -n "$cause" ] && echo "waits $cause"; 
 offer_disabling() {
     case $listed$chosen in '' | *[!0-9a-f:,]*) echo 'failed request' && return ;; esac
     allows_edits && [ -n "$records" ] || { echo 'failed consent' && return; }
-    if is_busy || has_other_writer || { has_restarted && grep -qsxF "$listed $sum $chosen" $run/delayed; }; then echo later && return; fi
+    if is_busy || has_other_writer; then echo later && return; fi
     read_settings
     is_rejected || must_wait || receive "$records"
 }
@@ -159,18 +188,46 @@ prepare_disabling() {
     entry_lines=$(list_entries)
     [ "$(listing_sum)" = "$listed" ] || { echo 'waits changed' && return 1; }
     printf '%s\n' "$entry_lines" | chosen_lines >$disabling/lines || { reject 'they are no plain entries'; return 1; }
+    # A counter would go back with a file that is deployed or restored.
+    new_mark=$(date +%s)
     for number in $numbers; do
-        awk -v file="$number" '$1 == file { print $2 "s/^/# moved to router-hosts: /" }' $disabling/lines >$disabling/script &&
-            sed -f $disabling/script "$disabling/$number.before" >"$disabling/$number.after" || { echo 'waits write' && return 1; }
+        with_marks "$number" >"$disabling/$number.after" || { echo 'waits write' && return 1; }
     done
 
     fault=$(dnsmasq --test -C "$new" 2>&1 && sh $home/setup test </dev/null) || { reject "$fault"; return 1; }
     if grep -qE '^[0-9]+ [0-9]+ restart' $disabling/lines || [ "$(grep -v '^#' "$new")" != "$(grep -sv '^#' "$records")" ]; then
-        # A reload need not wait. The note spares the next requests this work.
-        if has_restarted; then echo "$listed $sum $chosen" >$run/delayed; echo later; return 1; fi
         touch $disabling/restart
     fi
     ! must_wait
+}
+
+# with_marks NUMBER: that file with its chosen lines as comments. `uci commit` drops those, so a section has the last 100 marks.
+with_marks() {
+    awk -v file="$1" -v syntax="$(sed -n "${1}s/ .*//p" $disabling/files)" -v mark="$mark_pattern" -v new="$new_mark" -v quote="'" '
+        function print_list(words, count,    i, list) {
+            for (i = count > 99 ? count - 98 : 1; i <= count; i++) if (words[i] != new) list = list words[i] " "
+            print "\toption router_hosts_marks " quote list new quote
+            has_list = 1
+        }
+        NR == FNR { if ($1 == file) is_chosen[$2] = 1; next }
+        FNR in is_chosen {
+            line_end = sub(/\r$/, "") ? "\r" : ""
+            sub(mark, "")
+            print "#" $0 " # router-hosts " new ": to enable it, remove only the first #" line_end
+            next
+        }
+        syntax == "uci" && !has_list && $1 == "option" && $2 == "router_hosts_marks" {
+            gsub(/[^0-9]+/, " ")
+            count = split($0, numbers)
+            print_list(numbers, count)
+            next
+        }
+        { print }
+        END {
+            if (syntax != "uci" || has_list) exit
+            print "\nconfig router_hosts " quote "router_hosts" quote
+            print_list(numbers, 0)
+        }' $disabling/lines "$disabling/$1.before"
 }
 
 # The records come last, and return first: dnsmasq does not start with an alias twice. Replies if it fails.

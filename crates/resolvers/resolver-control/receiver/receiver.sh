@@ -2,13 +2,13 @@
 # Receives the names of a router-hosts cluster, whose key can run nothing else. `sh setup remove` in this directory removes it.
 #
 # A request is one line, and its reply ends with `ok`, `send`, `older`, `full MEDIUM BYTES` or `failed WHY`.
-#   look                                the clock; then `same`, or the sums of the files, the routes, the leases and the settings
+#   look                                the clock; then `same`, or the sums of the files, the routes, the leases, the settings and the marks
 #   hosts SIZE SHA256 LINEAGE REVISION  replaces the hosts; the bytes follow the reply `send`
 #   names SIZE SHA256                   the same for the names of other DHCP servers
 #   reservations SIZE SHA256 LINEAGE REVISION
 #   servers SIZE SHA256 LINEAGE REVISION
 #   records SIZE SHA256 LINEAGE REVISION  replaces the records, and restarts dnsmasq; also replies `later` or `rejected WHY`
-#   entries                             with the owner's consent: the lines of the router's own files, and their SHA256
+#   entries                             if it allows edits: the lines of the router's own files, and their SHA256
 #   disable SIZE SHA256 LINEAGE REVISION LISTED FILE:LINE,...  as `records`, and disables those lines; also replies `waits CAUSE`
 #   remove
 #
@@ -28,8 +28,14 @@ previous=${records%/*}/.router-hosts-previous
 host_key=/etc/dropbear/dropbear_ed25519_host_key
 # dnsmasq ignores a file whose name begins with a dot.
 new=$dir/.router-hosts-$$
-# What this session knows: the settings, their paths and that of the leases, their last listing, and whether flash has the hosts.
-settings='' watched='' hosts_paths='' leases='' listing='' settings_listing='' is_saved=''
+# What this session knows: the settings, their paths and that of the leases, their last listing, the marks, and whether flash
+# has the hosts.
+settings='' watched='' hosts_paths='' leases='' listing='' settings_listing='' marks='' is_saved=''
+# The marks that /etc/config/dhcp had when OpenWrt generated its files, and the listing of those files.
+# shellcheck disable=SC2034 # for the script `disable`
+uci_marks='' marked_generation=''
+# The end of a line that was disabled, also after the user has enabled it.
+mark_pattern=' # router-hosts [0-9]+: to enable it, remove only the first #[[:space:]]*$'
 
 is_installed() {
     # shellcheck source=/dev/null
@@ -362,9 +368,10 @@ files() {
 # contents TAG FILE: its lines without comments, up to 256 KiB and 256 rules that only block. A file with other lines is
 # reported if it is longer. `named cut` tells a node that follows the router of any other line that is left out.
 contents() {
-    awk -v tag="$1" -v file="$2" '
+    awk -v tag="$1" -v file="$2" -v mark="$mark_pattern" '
         (bytes += length($0) + 1) > 262144 && others { print "cut", file; exit }
         /^[ \t]*(#|$)/ { next }
+        { sub(mark, "") }
         /^(address|local|server)=\/.*[\/#]$|^address=\/.*\/(0[.]0[.]0[.]0|127[.][0-9.]*|::1?)$/ {
             if (bytes <= 262144 && ++blocks <= 256) print tag, $0
             next
@@ -625,6 +632,8 @@ look() {
     if [ "$settings_listing" != "$last" ] || ! is_before $run/read-$$ $watched $more_hosts; then
         : >$run/read-$$
         read_settings
+        # shellcheck disable=SC2034 # for read_marks
+        generation=$(exec ls -lLnic --full-time "$main" 2>/dev/null)
         facts=$(
             dnsmasq --version | sed 's/^/version /; q'
             flags
@@ -638,11 +647,12 @@ look() {
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )
+        read_marks
     fi
     files_state
     lines lease "$leases" 2048
     lines 'ipv6 address' /proc/net/if_inet6 257
-    printf 'ipv6 forwarding %s\n%s\nok\n' "$forwarding" "$facts"
+    printf 'ipv6 forwarding %s\n%s\n%s\nok\n' "$forwarding" "$facts" "$marks"
 }
 
 if [ "${1:-}" = options ]; then read_settings && echo "main=$main" && options; exit; fi

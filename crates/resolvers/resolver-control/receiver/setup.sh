@@ -331,7 +331,7 @@ write_files() {
         [ -e "$path" ] || case "$created " in *" $path "*) ;; *) created="$created $path" ;; esac
     done
     rm -f $run/rejected* $run/recorded
-    # A consent is for one cluster.
+    # Edits are allowed for one cluster.
     case $old_key in *"$1"*) ;; *) rm -f $home/allow-edits ;; esac
     # A new id ends the open sessions.
     mkdir -p $home $run "$dir" && touch $run/fresh && (umask 077 && mkdir -p "${keys%/*}") &&

@@ -1,5 +1,6 @@
 //! The place where a resolver runs: this machine, a container, or a router.
 
+use crate::Edit;
 use reports::failure::Failure;
 use std::path::Path;
 
@@ -16,6 +17,12 @@ pub trait Target {
     /// OpenWrt identifies a section by its position. A rollback need not ask: it restores the positions.
     async fn refuse_pending_edits(&self, _paths: &[String]) -> Result<(), Failure> {
         Ok(())
+    }
+
+    /// The `present` text of a file without `edit`, and with all later changes. Only a file that a program rewrites by
+    /// itself needs this, such as pihole.toml. With `None`, a rollback leaves the file as it is.
+    fn without_edit(&self, _edit: &Edit, _present: &str) -> Result<Option<String>, Failure> {
+        Ok(None)
     }
 
     /// Has the resolver validate its files, if it has a command for that. The running process is not affected.

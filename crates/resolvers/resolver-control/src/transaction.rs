@@ -5,6 +5,7 @@
 //!               └── a failure ──────┴──► restore the files, check, restart
 //! ```
 //!
+//! A file is restored only if it still has the text that the transaction wrote, so no edit of the user is lost.
 //! Nothing here survives a crash: a caller that must resume saves its edits first.
 
 #[cfg(test)]
@@ -88,20 +89,24 @@ impl Transaction {
 }
 
 /// Restores each file that allows it. The resolver then restarts even if the transaction has not restarted it: it may watch
-/// its files, or have got a signal.
+/// its files, or have got a signal. It also restarts with a file that is left, because it may be stopped.
 async fn restore(target: &impl Target, edits: &[&Edit]) -> Result<(), Failure> {
     let mut failures = Vec::new();
-    let mut has_restored = false;
+    let mut needs_restart = false;
     for edit in edits.iter().rev() {
-        if edit.require_unchanged(target).await.is_ok() {
-            continue;
-        }
-        match target.write(&edit.path, edit.before.as_deref()).await {
-            Ok(()) => has_restored = true,
+        match edit.take_back(target).await {
+            Ok(Restoration::Needless) => {}
+            Ok(Restoration::Done) => needs_restart = true,
+            Ok(Restoration::Left) => {
+                needs_restart = true;
+                let path = edit.path.display();
+                let message = format!("{path} was edited meanwhile, and stays as it is");
+                failures.push(Failure::of(reasons::RESOLVER_CONFLICT, message));
+            }
             Err(failure) => failures.push(failure),
         }
     }
-    if has_restored {
+    if needs_restart {
         failures.extend(target.restart_checked().await.err());
     }
 
@@ -112,7 +117,39 @@ async fn restore(target: &impl Target, edits: &[&Edit]) -> Result<(), Failure> {
     combined.map_or(Ok(()), Err)
 }
 
+/// What a rollback has done with one file.
+enum Restoration {
+    /// The file has its earlier text already.
+    Needless,
+    Done,
+    /// The file has a text that the transaction has not written.
+    Left,
+}
+
 impl Edit {
+    async fn take_back(&self, target: &impl Target) -> Result<Restoration, Failure> {
+        let present = target.read(&self.path).await?;
+        if present == self.before {
+            return Ok(Restoration::Needless);
+        }
+        if present == self.after {
+            target.write(&self.path, self.before.as_deref()).await?;
+            return Ok(Restoration::Done);
+        }
+
+        let Some(present) = present else {
+            return Ok(Restoration::Left);
+        };
+        match target.without_edit(self, &present)? {
+            None => Ok(Restoration::Left),
+            Some(text) if text == present => Ok(Restoration::Needless),
+            Some(text) => {
+                target.write(&self.path, Some(&text)).await?;
+                Ok(Restoration::Done)
+            }
+        }
+    }
+
     async fn require_unchanged(&self, target: &impl Target) -> Result<(), Failure> {
         if target.read(&self.path).await? == self.before {
             return Ok(());

@@ -15,7 +15,6 @@ mod source;
 use crate::following::readings::Readings;
 use crate::following::{Followers, Target};
 use crate::leases::{Leases, RouterLeases};
-use crate::reservations::lease_edits::{LeaseEdits, Observation, Observations};
 use crate::reservations::{report, with_result};
 use crate::resolver::compare::Comparer;
 use cluster::Handles;
@@ -57,8 +56,6 @@ pub struct Copier {
     pub own: watch::Receiver<Own>,
     /// `None` without `[leases]`.
     pub leases: Option<Arc<Leases>>,
-    /// Commits the edits of the own static leases of a router.
-    pub lease_edits: LeaseEdits,
     /// Commits all own entries of the routers that this node follows.
     pub followers: Followers,
     /// For the files of the SSH client; `None` if the node may start no real process.
@@ -112,10 +109,6 @@ impl Copier {
         let (mut login, mut pause) = (None, Duration::ZERO);
         loop {
             let began = Instant::now();
-            let observations = Observations::default();
-            let lease_edits =
-                self.lease_edits
-                    .run(&router.name, router.site.as_ref(), &observations);
             let (readings, writer) = self.follower(router, following, comparer).unzip();
             let writer = async {
                 match writer {
@@ -125,9 +118,8 @@ impl Copier {
             };
             let Err(failure) = tokio::select! {
                 biased;
-                ended = keeper.connect(&mut login, &observations, readings) => ended,
+                ended = keeper.connect(&mut login, readings) => ended,
                 ended = writer => ended.map_err(Failure::from),
-                ended = lease_edits => ended.map_err(Failure::from),
             };
             // The client or its files may have been deleted.
             login.take_if(|_| failure.fault == Fault::NoClient);
@@ -245,7 +237,6 @@ impl Keeper<'_> {
     async fn connect(
         &mut self,
         login: &mut Option<Login>,
-        observations: &Observations,
         mut readings: Option<Readings>,
     ) -> Result<Infallible, Failure> {
         let login = match login {
@@ -263,16 +254,13 @@ impl Keeper<'_> {
             if !state.is_same {
                 source = Arc::new(RouterSource::of(&state, self.router.kind));
             }
-            let mut observation = state.static_leases();
             if let Some(readings) = &mut readings {
                 let handles = &self.copier.handles;
                 self.disabler
                     .survey(&mut session, &state, &source, readings, handles)
                     .await?;
                 readings.note(Arc::clone(&source.source)).await?;
-                observation = observation.map(Observation::without_deletions);
             }
-            observations.note(observation, state.needs_restart);
             let has_settled_leases = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,

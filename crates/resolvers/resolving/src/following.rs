@@ -1,4 +1,4 @@
-//! Copies the own entries of a resolver into the cluster, and edits none of its files (ADR 86). The crate `following`
+//! Copies the own entries of a resolver into the cluster, (ADR 86). The crate `following`
 //! has the rules.
 //!
 //! ```text
@@ -31,13 +31,15 @@ use cluster::Handles;
 use cluster::forward::{Forwarder, WriteError};
 use cluster::network::Network;
 use cluster::reads::Reads;
-use hosts::{Address, Command, HostEdit, Origin, Owner, Revision};
+use hosts::{Address, Command, FollowedFrom, Home, HostEdit, Origin, Owner, Revision};
 use node_config::config::Config;
 use proto::cluster::FollowedResolver;
 use raft_store::disk::Disk;
 use tokio::sync::watch;
 
 use crate::commit::commit;
+use crate::sharing::{MarkerLink, MarkerReader};
+use readings::Reading;
 
 pub use local::{LocalResolver, followed_keys};
 pub use pause::Pause;
@@ -58,11 +60,13 @@ pub struct Followers {
     pub routers: Vec<String>,
     /// The lineages before and after the last recovery of this node, which has kept its files and its hosts.
     pub recovery: Option<[String; 2]>,
+    /// To the shared list of the Pi-hole beside this node, if it has one.
+    pub shared_list: Option<MarkerLink>,
     /// Receives the report of each resolver, by the name of its router.
     pub reports: watch::Sender<BTreeMap<String, FollowedResolver>>,
 }
 
-/// Asks the node to adopt all names that equal the entries of its resolver, or of `router`, and to delete none. Only its
+/// Asks the node to take the entries of its resolver, or of `router`, and to delete no name that they lack. Only its
 /// next start takes the request, so that it reads the present files.
 ///
 /// # Errors
@@ -80,7 +84,26 @@ pub(crate) fn node_addresses(handles: &Handles) -> Vec<Address> {
 }
 
 impl Followers {
-    /// Commits `edits` in the name of `owner`, unless one of their names has changed after `planned`.
+    /// `None` unless the node follows a Pi-hole with a shared list.
+    fn marker_reader(&self, config: &Config) -> Option<MarkerReader> {
+        if !config.follow.resolver || config.resolver.is_none() {
+            return None;
+        }
+        let directory = config.shared_list.as_ref()?.pihole.clone();
+        Some(MarkerReader::new(self.shared_list.clone()?, directory))
+    }
+
+    /// Notes that the cluster and the stored state have all of `reading`, so that the shared list may replace its marker.
+    fn note_round(&self, reading: &Reading) {
+        if reading.is_confirmed
+            && let Some(link) = &self.shared_list
+        {
+            link.finish(reading.copy_number);
+        }
+    }
+
+    /// Commits `edits` in the name of `owner`, unless one of their names has changed after `planned`. A name keeps its row
+    /// in the shared lists when it gets or loses a static lease.
     async fn commit(
         &self,
         owner: &Owner,
@@ -89,6 +112,13 @@ impl Followers {
         planned: Revision,
     ) -> Result<Revision, WriteError> {
         let request = origin.request_id(self.handles.clock.seed());
+        let hosts = Arc::clone(&self.reads.local().projection);
+        let is_local = matches!(
+            owner.tag().home(),
+            Some(Home::Resolver(FollowedFrom::Node(_)))
+        );
+        let edits =
+            shared_list::keeping_rows(&hosts, edits, is_local && self.shared_list.is_some());
         let command = Command::IfUnchanged {
             since: planned,
             import: Arc::new(Command::Edits(edits)),

@@ -5,12 +5,14 @@
 //! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps the list of a Pi-hole, or of an
 //! AdGuard Home ([`adguard`]), equal to the hosts.
 //! [`following`] copies the own entries of a resolver into the cluster, and [`own_entries`] compares them with it.
+//! [`disabling`] decides which outdated entries leave a resolver.
 //! The crates `leases`, `following` and `shared-list` have the rules; this crate has the sockets, files and tasks.
 #![forbid(unsafe_code)]
 
 pub mod adguard;
 mod commit;
 pub mod copy;
+pub mod disabling;
 pub mod following;
 pub mod lan;
 pub mod leases;

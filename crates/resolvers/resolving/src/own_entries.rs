@@ -3,7 +3,9 @@
 //! They come from the reading that the follower converts into rows. This list needs no conversion, so it also serves a
 //! resolver that is not followed, or has more entries than can be followed.
 
-use std::collections::BTreeSet;
+mod git;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -13,12 +15,13 @@ use dns::View;
 use dns::compare::Compared;
 use dns::own_lines::{Claim, OwnLine, expansion, lines_of_dnsmasq, of_hosts_line};
 use dnsmasq::fallback::address_of;
-use dnsmasq::{Directive, HostEntry, Key, Settings, Target, Value};
+use dnsmasq::{Directive, HostEntry, Key, Page, Settings, Target, Value};
 use entries::{Syntax, unread_sources};
 use findings::faults::following::{FollowFault, RepeatedEntry, SkippedEntry};
-use following::{EntryList, Location};
+use following::{EntryList, Location, ROWS_MAX};
 use hosts::{Address, Data, Home, Host, Hostname, Names, Projection, RecordName, RecordType};
-use proto::cluster::Fault;
+use proto::cluster::{EntryFile, Fault};
+use publish::unbound::settings::LINES_MAX;
 
 /// The first entries of one resolver, without those that block a name or have a loopback address.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -26,6 +29,8 @@ pub struct OwnEntries {
     entries: Vec<OwnEntry>,
     /// The settings that name a source which the node does not read.
     unread: Vec<SkippedEntry>,
+    /// Whether the files of an Unbound have more lines than were read.
+    is_cut: bool,
 }
 
 /// One name of an entry.
@@ -83,6 +88,7 @@ impl OwnEntries {
     /// `lines` are those of the `lists`.
     pub(crate) fn of_unbound(lines: &[OwnLine], lists: &[EntryList]) -> Self {
         let mut own = Self::with_unread(lists);
+        own.is_cut = lines.len() >= LINES_MAX;
         for of_file in lines.chunk_by(|one, next| one.place.file == next.place.file) {
             let mut location = None;
             for OwnLine { place, name, claim } in of_file {
@@ -135,14 +141,12 @@ impl OwnEntries {
                 u32::try_from(number).unwrap_or(u32::MAX),
             )
         });
-        let label = name.hostname.first_label();
-        let is_of_system = label == "localhost" || label.starts_with("ip6-");
         let gives_name = match claim {
             Claim::Address(address) => is_of_device(address),
             Claim::Record(kind) => kind.is_some_and(|kind| kind != RecordType::PTR),
             Claim::Domain => false,
         };
-        if gives_name && !is_of_system && self.entries.len() < ENTRIES_MAX {
+        if gives_name && !is_of_system(&name) && self.entries.len() < ENTRIES_MAX {
             self.entries.push(OwnEntry { name, claim, line });
         }
     }
@@ -166,6 +170,38 @@ impl OwnEntries {
             Claim::Record(_) | Claim::Domain => (entry.name.clone(), None),
         });
         missing(entries, view)
+    }
+
+    /// Keeps those of the `names` of a running Unbound that are known to be in none of its files.
+    pub(crate) fn keep_unknown(&self, names: &mut BTreeSet<String>) {
+        let known = BTreeSet::from_iter(self.entries.iter().map(|entry| &entry.name));
+        let is_unknown =
+            |name: RecordName| !name.wildcard && !is_of_system(&name) && !known.contains(&name);
+        names.retain(|name| !self.is_cut && name.parse().is_ok_and(is_unknown));
+    }
+
+    /// The files with the names that can move to the cluster. A page of Pi-hole or LuCI is no file. Blocks.
+    pub(crate) fn movable_files(&self, rows: &Projection) -> Vec<EntryFile> {
+        let is_movable = |entry: &&OwnEntry| {
+            let holders = rows.stored_at(&entry.name);
+            holders.iter().any(|row| row.is_movable())
+        };
+        let mut by_file = BTreeMap::<&Path, BTreeSet<String>>::new();
+        for entry in self.entries.iter().filter(is_movable).take(ROWS_MAX) {
+            if let Some((location, _)) = &entry.line
+                && let Location::File(path) = &**location
+                && Page::of(path, entry.key()).is_none()
+            {
+                let names = by_file.entry(path).or_default();
+                names.insert(entry.name.to_string());
+            }
+        }
+        let files = by_file.into_iter().map(|(path, names)| EntryFile {
+            path: path.display().to_string(),
+            names: names.into_iter().collect(),
+            is_tracked: git::is_tracked(path),
+        });
+        files.collect()
     }
 
     /// The sources that are not read, and the first entry that repeats a name in `rows`, apart from those `of_machine`.
@@ -305,6 +341,11 @@ pub(crate) fn missing(entries: impl IntoIterator<Item = Entry>, view: &View) -> 
 
 fn first_label(name: &str) -> &str {
     name.split('.').next().unwrap_or_default()
+}
+
+fn is_of_system(name: &RecordName) -> bool {
+    let label = name.hostname.first_label();
+    label == "localhost" || label.starts_with("ip6-")
 }
 
 const fn is_of_device(ip: IpAddr) -> bool {

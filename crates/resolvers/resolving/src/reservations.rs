@@ -1,13 +1,10 @@
 //! Keeps the reservations of this node's site in the directory that its dnsmasq reads (ADR 60). It also reports a
 //! dnsmasq that serves DHCP without them.
 
-pub mod lease_edits;
-
 use crate::copy::ipv6::Ipv6Facts;
 use crate::leases::routes;
 use cluster::tasks::PartResult;
 use hosts::failover::Site;
-use lease_edits::{LeaseEdits, Observation, Observations};
 use leases::{DhcpSettings, Names, Reservations, Server};
 use proto::cluster::{NodeLease, ReservationFile, ReservationLag};
 use publish::resolver_settings::{
@@ -51,8 +48,6 @@ pub struct ReservationWriter {
     pub published: watch::Receiver<Published>,
     /// The settings of dnsmasq. It gets a first value, or its sender is dropped.
     pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
-    /// Commits the edits of the own static leases of dnsmasq.
-    pub lease_edits: LeaseEdits,
     /// Starts the hooks.
     pub run_hooks: Arc<Notify>,
     /// Receives the state for the status.
@@ -64,19 +59,7 @@ impl ReservationWriter {
     ///
     /// # Errors
     /// A thread has panicked.
-    pub async fn run(self) -> PartResult {
-        let observations = Observations::default();
-        let lease_edits = self.lease_edits.clone();
-        let name = self.name.clone();
-        let site = self.site.clone();
-        tokio::select! {
-            biased;
-            ended = self.keep_file(&observations) => ended,
-            Err(cause) = lease_edits.run(&name, site.as_ref(), &observations) => Err(cause.into()),
-        }
-    }
-
-    async fn keep_file(mut self, observations: &Observations) -> PartResult {
+    pub async fn run(mut self) -> PartResult {
         // Without the settings, the file would override the user's own reservations.
         _ = self.settings.changed().await;
         // Without the leases, it would reserve addresses that other devices have.
@@ -97,17 +80,8 @@ impl ReservationWriter {
             let has_dhcp = found.as_ref().is_some_and(|it| it.settings.has_dhcp());
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());
             let mut running = Arc::clone(&running).lock_owned().await;
-            let observations = observations.clone();
-            let update = move || {
-                writer.update(
-                    &applied,
-                    found.as_deref(),
-                    &leases,
-                    is_ahead,
-                    &mut running,
-                    &observations,
-                )
-            };
+            let update =
+                move || writer.update(&applied, found.as_deref(), &leases, is_ahead, &mut running);
             if self.directory.is_none() && !has_dhcp {
                 self.status.send_replace(None);
             } else if let Some((is_written, now)) = run_blocking(self.work, update).await? {
@@ -140,7 +114,6 @@ impl ReservationWriter {
         leases: &Names,
         is_ahead: bool,
         running: &mut Option<(SystemTime, dnsmasq::Settings)>,
-        observations: &Observations,
     ) -> Option<(bool, ReservationFile)> {
         let hosts = &applied.projection;
         let (directory, revision) = (self.directory.as_deref(), hosts.revision().get());
@@ -176,17 +149,6 @@ impl ReservationWriter {
             dhcp_options: known.and_then(|found| ipv6.dhcp_options(&found.settings)),
             ..report(&server, all, applied)
         };
-
-        let is_complete = known.is_some() && !state.is_unread;
-        let mut observation = is_complete.then(|| Observation {
-            text: text.clone(),
-            routes,
-            odhcpd_macs: ipv6.odhcpd_macs(),
-        });
-        if entries.followed.is_some() {
-            observation = observation.map(Observation::without_deletions);
-        }
-        observations.note(observation, state.needs_restart);
         Some((is_written, with_result(state, revision, written.err())))
     }
 }

@@ -26,6 +26,7 @@ mod presence;
 mod reloads;
 mod report;
 mod router;
+mod runtime_names;
 mod site_settings;
 #[cfg(test)]
 mod tests;

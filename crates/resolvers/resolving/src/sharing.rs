@@ -1,14 +1,15 @@
 //! Shares a resolver's own list of names with the cluster (ADR 78 and 81).
 //!
 //! Each round reads the list, commits its edits as one change, and writes the list. This file has the task of each kind of
-//! list, `rounds` the calls to the cluster, `keeper` the steps between them, `store` the node's files, and `replaced` the
-//! warning about rows that were not taken.
+//! list, `rounds` the calls to the cluster, `keeper` the steps between them, `store` the node's files, `replaced` the
+//! warning about rows that were not taken, and `provenance` what the marker tells the follower of a Pi-hole.
 
 mod adapter;
 mod dhcp_server;
 mod keeper;
 mod own_names;
 mod pihole_list;
+mod provenance;
 mod replaced;
 mod rewrite_list;
 mod rounds;
@@ -47,6 +48,8 @@ use keeper::Keeper;
 pub use own_names::OwnNames;
 use own_names::OwnNamesReader;
 use pihole_list::PiholeList;
+pub use provenance::MarkerLink;
+pub(crate) use provenance::MarkerReader;
 use rewrite_list::RewriteList;
 use rounds::Rounds;
 use store::Store;
@@ -79,6 +82,8 @@ pub struct Outputs {
     pub handled: watch::Sender<Revision>,
     /// The rows that Pi-hole has loaded from its list, for the last hosts file before a stop.
     pub loaded_rows: watch::Sender<Arc<[HostFields]>>,
+    /// The markers of that list, for the follower of the same Pi-hole.
+    pub markers: MarkerLink,
     /// The lists of AdGuard Home by their URLs, for the status.
     pub rewrites: watch::Sender<BTreeMap<String, Report>>,
     /// The names that this machine's AdGuard Home has without the cluster.
@@ -95,7 +100,8 @@ impl Sharing {
             self.data_dir.join(SHARED_LIST),
             self.data_dir.join(REPLACED_ROWS),
         );
-        let keeper = Keeper::new(list, store, cluster, &self.name);
+        let mut keeper = Keeper::new(list, store, cluster, &self.name);
+        keeper.markers = outputs.markers.clone();
         let mut rounds = Rounds::new(self, keeper);
         loop {
             let report = rounds.round().await?;

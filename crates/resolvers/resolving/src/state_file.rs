@@ -1,4 +1,4 @@
-//! The JSON file in which a task that follows a resolver or a DHCP server keeps its state.
+//! The JSON file in which a task that follows a resolver keeps its state.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -11,6 +11,7 @@
 pub mod complete;
 mod flattened;
 mod host_edits;
+mod lease_rows;
 mod merge;
 mod plan;
 mod record_edits;
@@ -27,9 +28,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use lease_rows::keeping_rows;
 pub use merge::{Edit, Merge, Verb};
 pub use plan::{Plan, Refusal, is_in_cluster, listed, plan, resumed};
 pub use restore::{Undoing, restorable};
+pub use series::Series;
 pub use steps::{Step, steps};
 
 /// The most entries of a shared list. Pi-hole's API takes 64 KB of settings, so a longer list would break sync tools.
@@ -87,4 +90,6 @@ pub struct Reading {
     pub exceptions: BTreeSet<String>,
     /// The entries that are in several rows of a [`complete`] list.
     pub repeated: Entries,
+    /// A digest of the resolver's other entries that a backup of the list also has. A change of it renews the marker.
+    pub other_entries: String,
 }

@@ -27,6 +27,12 @@ pub struct Merge {
     /// `None` before the first write, and in the state of version 0.8.
     #[serde(default)]
     series: Option<Series>,
+    /// That of the last reading.
+    #[serde(default)]
+    other_entries: String,
+    /// Whether those entries have changed since the last write.
+    #[serde(default)]
+    needs_marker: bool,
 }
 
 /// An edit that the cluster has not taken.
@@ -80,6 +86,10 @@ impl Merge {
         if let Some(series) = &mut self.series {
             series.note_loaded(now);
         }
+        if reading.other_entries != self.other_entries {
+            self.other_entries.clone_from(&reading.other_entries);
+            self.needs_marker = true;
+        }
         if *now == self.seen {
             return Vec::new();
         }
@@ -96,7 +106,11 @@ impl Merge {
             let added = now.entries.difference(&origin.entries);
             edits.extend(added.map(|entry| Edit::new(Verb::Add, entry)));
             self.is_copy = false;
-        } else if self.series.iter().any(|series| series.is_older(now)) {
+        } else if self
+            .series
+            .iter()
+            .any(|series| series.is_older(&now.markers))
+        {
             edits = self.restoring(&now.entries, listed, &restorable());
             self.is_copy = false;
             self.sent = List::default();
@@ -162,6 +176,11 @@ impl Merge {
             return Some(&self.seen);
         }
         (now.markers == self.sent.markers).then_some(&self.sent)
+    }
+
+    /// The markers of this node; `None` until the resolver has loaded one.
+    pub fn series(&self) -> Option<&Series> {
+        self.series.as_ref().filter(|series| !series.is_new())
     }
 
     /// The edits that the cluster has not taken, also the refused ones.
@@ -231,22 +250,24 @@ impl Merge {
     /// edits, because a resolver can drop an edit while it loads a write.
     pub fn is_only_renewal(&self, wanted: &Entries) -> bool {
         let has_own_marker = self.series.iter().any(|own| own.is_newest(&self.seen));
-        has_own_marker && !self.is_copy && self.seen.entries == *wanted && self.seen != self.sent
+        let is_edited = self.seen != self.sent || self.needs_marker;
+        has_own_marker && !self.is_copy && self.seen.entries == *wanted && is_edited
     }
 
     /// The list to write; `None` at rest. Each edit leads to a new marker, so that earlier backups no longer look like
     /// edits. `fresh` has a random token without a hyphen.
     pub fn next(&mut self, wanted: Entries, fresh: Marker) -> Option<List> {
         let is_sent = !self.sent.markers.is_empty() && self.sent.entries == wanted;
-        if is_sent && self.seen == self.sent {
+        if is_sent && self.seen == self.sent && !self.needs_marker {
             return None;
         }
+        self.needs_marker = false;
         // A failed write is repeated as it was, so that there is nothing new to store.
         if !is_sent || !self.seen.markers.is_disjoint(&self.sent.markers) {
             let marker = if let Some(series) = &mut self.series {
                 series.next(fresh)
             } else {
-                self.series = Some(Series::up_to(&fresh));
+                self.series = Some(Series::beginning_with(&fresh));
                 fresh
             };
             self.sent = List {

@@ -16,7 +16,7 @@ use hosts::{
 
 use crate::complete::{CNAMES_MAX, lacks_target};
 use crate::merge::entries_of;
-use crate::{Edit, Entries, Entry, Verb, host_edits, record_edits};
+use crate::{Edit, Entries, Entry, Verb, host_edits, lease_rows, record_edits};
 
 /// What becomes of a queue.
 #[derive(Debug, Default)]
@@ -33,6 +33,10 @@ pub struct Plan {
     /// Added rows for names that mean another machine on each machine, such as `localhost`. They stay in the queue, and
     /// so in their list, without a report.
     pub local: Entries,
+    /// The rows of names that also have a static lease. Their edits change no answer.
+    pub of_leases: Entries,
+    /// Those of them that stay in the queue for the next change.
+    pub postponed: Entries,
     /// Aliases that end with their host, although their rows were not deleted. The caller saves them.
     pub suspended: Entries,
     /// The entries of a mass deletion. The caller discards their edits, so that the rows return.
@@ -51,9 +55,11 @@ pub struct Refusal {
 }
 
 impl Plan {
-    /// The entries whose edits stay in the queue: those of all refusals, and the local ones.
+    /// The entries whose edits stay in the queue: those of all refusals, and the local and the postponed ones.
     pub fn refused(&self) -> Entries {
-        &entries_of(self.refusals.iter().flat_map(|refusal| &refusal.edits)) | &self.local
+        let mut entries = entries_of(self.refusals.iter().flat_map(|refusal| &refusal.edits));
+        entries.extend(self.local.union(&self.postponed).cloned());
+        entries
     }
 }
 
@@ -67,9 +73,10 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
         .hosts()
         .filter(move |host| host.enabled && !is_blocking(host));
     enabled.flat_map(move |host| {
-        let plain = host
-            .names()
-            .filter(move |name| management(hosts.named(name)).is_none());
+        let plain = host.names().filter(move |name| {
+            management(hosts.named(name)).is_none()
+                || (host.followed_from().is_some() && lease_rows::has_row(host, name))
+        });
         plain.filter_map(move |name| {
             Some(Entry {
                 name: name.to_string(),
@@ -81,7 +88,24 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
 
 /// Plans the change for a `queue`. `first_names` are those of the last [`Reading`](crate::Reading).
 pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, String>) -> Plan {
-    plan_among(hosts, queue, first_names, listed(hosts))
+    let restored = mass_deletion(listed(hosts), queue);
+    let accepted = queue.iter().filter(|edit| !restored.contains(&edit.entry));
+    let (of_leases, others): (Vec<_>, Vec<_>) = accepted
+        .cloned()
+        .partition(|edit| lease_rows::lease_of(hosts, edit).is_some());
+
+    let mut plan = plan_among(hosts, &others, first_names, listed(hosts));
+    plan.restored.extend(restored);
+    plan.of_leases = entries_of(&of_leases);
+    // A leader of version 0.10 rejects a new tag of a followed host, which must hold back no other edit.
+    if plan.edits.is_empty() {
+        let (edits, refusals) = lease_rows::plan(hosts, &of_leases);
+        plan.edits = edits;
+        plan.refusals.extend(refusals);
+    } else {
+        plan.postponed = plan.of_leases.clone();
+    }
+    plan
 }
 
 /// Whether an enabled host or record has this entry.
@@ -279,6 +303,16 @@ fn edit_name(
     };
     let impossible = |why| refusal(why, String::new());
 
+    // The leader's rejection would advise `--move`, which no list has.
+    for Edit { entry, .. } in edits {
+        let name = parse(entry).map_err(impossible)?.name();
+        let mut followed = hosts.stored_at(&name);
+        followed.retain(|row| row.followed_from().is_some());
+        if let Some(why) = management(followed) {
+            return Err(impossible(format!("{name} {why}")));
+        }
+    }
+
     // First with all rights, which gives the command for an admin.
     let mut after = hosts.clone();
     for Edit { verb, entry, .. } in edits {
@@ -330,15 +364,22 @@ fn edit_name(
 }
 
 /// Why no list changes the name with these rows.
-pub(crate) fn management(mut rows: Vec<&Arc<Host>>) -> Option<&'static str> {
+pub(crate) fn management(mut rows: Vec<&Arc<Host>>) -> Option<String> {
     rows.retain(|row| row.data.kind().gives_address());
     rows.into_iter().find_map(|host| {
-        if host.applied_by().is_some() {
-            Some("belongs to a file of `apply`")
+        if let Some(resolver) = host.followed_from() {
+            let kind = if host.mac.is_some() {
+                "a static lease"
+            } else {
+                "an entry"
+            };
+            Some(format!("lives in {kind} of {resolver}: edit it there"))
+        } else if host.applied_by().is_some() {
+            Some("belongs to a file of `apply`".to_owned())
         } else if host.policy.is_some() {
-            Some("has a failover or a site")
+            Some("has a failover or a site".to_owned())
         } else {
-            host.expires.map(|_| "has an expiry time")
+            host.expires.map(|_| "has an expiry time".to_owned())
         }
     })
 }

@@ -26,6 +26,7 @@ impl Plan {
             self.returned.iter().flat_map(|refusal| &refusal.edits),
         ));
         left_out.extend(self.declined.union(&self.restored).cloned());
+        left_out.extend(self.of_leases.iter().cloned());
 
         let mut waiting = WaitingEdits::default();
         for edit in queue.iter().filter(|edit| !left_out.contains(&edit.entry)) {

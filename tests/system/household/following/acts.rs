@@ -13,21 +13,30 @@ pub(crate) enum Source {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Act {
-    /// Adds an entry with new data.
+    /// Adds an entry with other data than the name has.
     Type(Name),
     Change(Name),
+    /// Saves two changes without a pause.
+    ChangeTwice(Name),
     Delete(Name),
-    /// Adds the entry as this file has last had it.
+    /// Enters the data that this file has had before.
     Retype(Name),
+    /// Removes the `#` of the last disabled entry.
+    Enable(Name),
+    /// Enters the data that the name has.
+    Paste(Name),
+    /// Moves an entry here from the file in which its name lives.
+    PasteAndCut(Name),
+    CutAndPaste(Name),
     /// Copies the file to all other followed resolvers; with a name, after a change of that entry.
     Deploy(Option<Name>),
     /// Puts the file back as it was before its last edit.
     Revert,
     /// Puts the file back that a replacement or a reset has taken.
     Restore,
-    /// Restores a router's backup, which lacks the entries of its last edit.
+    /// Restores a router's backup, from before its last edit.
     LoadBackup,
-    /// Deploys the disabled entries once more, and then deletes them.
+    /// Overwrites the file with all that the owner has put into it, so the disabled entries return.
     Redeploy,
     /// `dns follow`.
     Follow,
@@ -43,6 +52,8 @@ pub(super) const WILDCARD: Name = "*.dev.lan";
 pub(super) const CNAME: Name = "files.lan";
 pub(crate) const LEASE: Name = "phone.lan";
 pub(super) const NAMES: [Name; 5] = [HOSTS[0], HOSTS[1], WILDCARD, CNAME, LEASE];
+/// These are few, so that they recur. No other host and no DHCP pool has one of them.
+pub(super) const ADDRESSES: [&str; 4] = ["10.0.0.241", "10.0.0.242", "10.0.0.243", "10.0.0.244"];
 
 /// All steps with these names.
 pub(crate) fn steps() -> Vec<Step> {
@@ -50,12 +61,15 @@ pub(crate) fn steps() -> Vec<Step> {
     let mut acts = vec![Revert, Restore, Follow, Unfollow];
     acts.extend([Deploy(None), Redeploy, Allow, LoadBackup]);
     for name in NAMES {
-        acts.extend([Type, Change, Delete, Retype].map(|act| act(name)));
+        acts.extend([Type, Change, Delete, Retype, Enable].map(|act| act(name)));
+        acts.extend([Paste, PasteAndCut, CutAndPaste].map(|act| act(name)));
         acts.push(Deploy(Some(name)));
     }
 
+    let with_address = [HOSTS[0], HOSTS[1], WILDCARD, LEASE];
+    acts.extend(with_address.map(ChangeTwice));
     let mut steps = Vec::from(NAMES.map(Step::Withdraw));
-    steps.extend([HOSTS[0], HOSTS[1], WILDCARD, LEASE].map(Step::Edit));
+    steps.extend(with_address.map(Step::Edit));
     for source in (0..3).map(Source::Node).chain((0..2).map(Source::Router)) {
         steps.extend(acts.iter().map(|&act| Step::On(source, act)));
     }
@@ -116,6 +130,11 @@ impl fmt::Display for Act {
             Self::Change(name) => write!(f, "change {name}"),
             Self::Delete(name) => write!(f, "delete {name}"),
             Self::Retype(name) => write!(f, "retype {name}"),
+            Self::ChangeTwice(name) => write!(f, "change-twice {name}"),
+            Self::Enable(name) => write!(f, "enable {name}"),
+            Self::Paste(name) => write!(f, "paste {name}"),
+            Self::PasteAndCut(name) => write!(f, "paste-and-cut {name}"),
+            Self::CutAndPaste(name) => write!(f, "cut-and-paste {name}"),
             Self::Deploy(Some(name)) => write!(f, "deploy {name}"),
             Self::Deploy(None) => f.write_str("deploy"),
             Self::Revert => f.write_str("revert"),

@@ -1,7 +1,7 @@
 //! The answers that the manual promises for the followed names.
 
 use super::acts::{CNAME, HOSTS, LEASE, Source};
-use super::last_edits::Entries;
+use super::oracle::Entries;
 use crate::household::dhcp::POOL;
 use crate::household::expected::NO_ADDRESS;
 use crate::household::model::{Data, Model};
@@ -25,6 +25,13 @@ impl Model {
         }
 
         let entries = self.entries_at(source);
+        let target = entries.get(name).filter(|_| name == CNAME);
+        let target = HOSTS
+            .into_iter()
+            .find(|host| target.is_some_and(|target| target == host));
+        if self.is_open(source, name) || target.is_some_and(|host| self.is_open(source, host)) {
+            return None;
+        }
         let address = match entries.get(name) {
             Some(target) if target == steps::HOSTS[0] => {
                 Some(self.data_at(source).names.entries[&**target].address())
@@ -40,6 +47,18 @@ impl Model {
         Some(answers)
     }
 
+    /// Whether a resolver that is cut off can give an old answer, beside its entry or instead of none.
+    fn is_open(&self, source: Source, name: Name) -> bool {
+        let file = self.file(source);
+        let known = &self.data_at(source).last_edits;
+        let entry = file.entries.get(name);
+        if !file.waiting.contains_key(name) {
+            return entry.is_some() && entry != known.entries.get(name);
+        }
+        let is_from_elsewhere = known.entries.contains_key(name) && known.homes(name) != [source];
+        is_from_elsewhere && (entry.is_none() || !self.is_served(source))
+    }
+
     /// What this DHCP server must offer to the device of the static lease.
     pub(super) fn promised_offer(&self, source: Source) -> Option<String> {
         self.promised_by(source, LEASE)?;
@@ -51,7 +70,7 @@ impl Model {
     fn entries_at(&self, source: Source) -> Entries {
         let file = self.file(source);
         let mut entries = self.data_at(source).last_edits.entries.clone();
-        entries.retain(|name, _| !file.waiting.contains(name));
+        entries.retain(|name, _| !file.waiting.contains_key(name));
         entries.extend(file.entries.clone());
         entries
     }

@@ -1,16 +1,21 @@
 //! The owner's file of each resolver: its syntax, and how an edit is saved and loaded.
 
-use std::fs;
+use std::ops::Range;
 use std::path::PathBuf;
+use std::{fmt, fs};
 
-use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD, stem};
-use super::last_edits::Entries;
+use super::acts::{ADDRESSES, CNAME, HOSTS, LEASE, NAMES, Source, WILDCARD, stem};
+use super::oracle::Entries;
 use crate::household::dhcp::mac;
 use crate::household::house::House;
 use crate::household::invariants::{ensure, until};
-use crate::household::model::Model;
 use crate::household::note;
-use crate::household::steps::{Name, Shape};
+use crate::household::steps::{self, Name, Shape};
+
+struct Text {
+    syntax: Syntax,
+    lines: Vec<String>,
+}
 
 #[derive(Clone, Copy)]
 enum Syntax {
@@ -22,82 +27,80 @@ enum Syntax {
 impl House {
     /// Replaces the whole file by that of the model.
     pub(crate) fn write_file(&self, source: Source) -> Result<(), String> {
-        self.write_file_of(&self.model, source)
-    }
-
-    pub(super) fn write_file_of(&self, model: &Model, source: Source) -> Result<(), String> {
-        let syntax = self.syntax(source);
-        let mut text = syntax.head().to_owned();
-        for (name, data) in &model.file(source).entries {
-            syntax.add(&mut text, name, data);
-        }
-        self.save(source, &text)
+        self.replace_file(source, &self.model.file(source).entries)
     }
 
     /// OpenWrt has its file also after a reset.
     pub(crate) fn write_blank_file(&self, source: Source) -> Result<(), String> {
-        self.save(source, self.syntax(source).head())
+        self.replace_file(source, &Entries::new())
     }
 
-    /// Edits the entries that differ from `before`. What is disabled stays.
-    pub(super) fn edit_file(&self, source: Source, before: &Entries) -> Result<(), String> {
-        let entries = &self.model.file(source).entries;
-        if entries == before {
-            return Ok(());
-        }
-        let Ok(mut text) = fs::read_to_string(self.path(source)) else {
-            return self.write_file(source);
-        };
-
-        let syntax = self.syntax(source);
-        for name in NAMES
-            .into_iter()
-            .filter(|name| before.get(name) != entries.get(name))
-        {
-            if let Some(old) = before.get(name) {
-                let old = format!("\n{}", syntax.entry(name, old));
-                let may_be_disabled = self.model.file(source).may_be_disabled.contains(name);
-                ensure(text.contains(&old) || may_be_disabled, || {
-                    format!("the file of {source} lacks {name}: {text}")
-                })?;
-                text = text.replace(&old, "\n");
-            }
-            if let Some(data) = entries.get(name) {
-                syntax.add(&mut text, name, data);
-            }
+    pub(super) fn replace_file(&self, source: Source, entries: &Entries) -> Result<(), String> {
+        let mut text = Text::blank(self.syntax(source));
+        for (name, data) in entries {
+            text.add(name, data);
         }
         self.save(source, &text)
     }
 
-    /// Checks that the real file has the entries of `model`, and none of those that it has disabled.
-    pub(super) fn file_agrees(&self, model: &Model, source: Source) -> Result<(), String> {
-        let file = model.file(source);
-        let mut known = file.entries.iter().chain(&file.disabled);
-        let agrees = known.all(|(name, data)| {
-            self.has_entry(source, name, data) == (file.entries.get(name) == Some(data))
-        });
-        ensure(agrees, || {
-            let text = self.text(source);
-            format!(
-                "the file of {source} must have {:?}, and is: {text}",
-                file.entries
-            )
-        })
+    /// Gives a name this entry, or none. What is disabled stays.
+    pub(super) fn edit_file(
+        &self,
+        source: Source,
+        name: Name,
+        data: Option<&String>,
+    ) -> Result<(), String> {
+        let mut text = self.text(source);
+        text.delete(name);
+        if let Some(data) = data {
+            text.add(name, data);
+        }
+        self.save(source, &text)
     }
 
-    /// Tells the model of the entries that were still right, and that a machine has disabled with its permission.
-    pub(super) fn note_disabled_entries(&mut self) {
-        for source in Source::all(self.model.shape) {
-            let file = self.model.file(source).clone();
-            for (name, data) in file.entries {
-                let may_be_disabled =
-                    file.may_be_disabled.contains(name) && self.model.is_read(source);
-                if may_be_disabled && !self.has_entry(source, name, &data) {
-                    note(&format!("{source} has also disabled {name}"));
-                    self.model.disable(source, name);
-                }
-            }
+    pub(super) fn enable_entry(
+        &self,
+        source: Source,
+        name: Name,
+        data: &str,
+    ) -> Result<(), String> {
+        let mut text = self.text(source);
+        text.delete(name);
+        let lines = text.find(name, data, uncommented);
+        let lines =
+            lines.ok_or_else(|| format!("{source} has no disabled entry {name}: {text}"))?;
+        for line in &mut text.lines[lines] {
+            *line = uncommented(line).unwrap().to_owned();
         }
+        self.save(source, &text)
+    }
+
+    /// Whether the real file has the model's entry for a name, and no other one.
+    pub(super) fn has_right_entry(&self, source: Source, name: Name) -> bool {
+        let text = self.text(source);
+        let right = self
+            .model
+            .file(source)
+            .entries
+            .get(name)
+            .map(String::as_str);
+        all_data(name).all(|data| text.entry(name, data).is_some() == (right == Some(data)))
+    }
+
+    pub(super) fn file_agrees(&self, source: Source) -> Result<(), String> {
+        let text = self.text(source);
+        let agrees = NAMES
+            .into_iter()
+            .all(|name| self.has_right_entry(source, name));
+        ensure(agrees, || {
+            let entries = &self.model.file(source).entries;
+            format!("the file of {source} must have {entries:?}, and is: {text}")
+        })?;
+
+        let has_comment = text.lines.iter().any(|line| uncommented(line).is_some());
+        ensure(!has_comment || self.model.allows_edits(source), || {
+            format!("the read-only file of {source} was changed: {text}")
+        })
     }
 
     /// Whether `dns connect` has given the dnsmasq of a box a fallback line for the wildcard.
@@ -111,20 +114,21 @@ impl House {
         texts.any(|text| text.contains(&line))
     }
 
-    fn has_entry(&self, source: Source, name: Name, data: &str) -> bool {
-        let entry = self.syntax(source).entry(name, data);
-        self.text(source).contains(&format!("\n{entry}"))
-    }
-
     /// A box has no file before its first entry.
-    fn text(&self, source: Source) -> String {
-        fs::read_to_string(self.path(source)).unwrap_or_default()
+    fn text(&self, source: Source) -> Text {
+        let syntax = self.syntax(source);
+        let path = self.path(source);
+        if path.exists() {
+            Text::new(syntax, &fs::read_to_string(path).unwrap())
+        } else {
+            Text::blank(syntax)
+        }
     }
 
-    fn save(&self, source: Source, text: &str) -> Result<(), String> {
+    fn save(&self, source: Source, text: &Text) -> Result<(), String> {
         let path = self.path(source);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, text).unwrap();
+        fs::write(path, text.to_string()).unwrap();
         match source {
             Source::Node(place) => {
                 let restart = format!("systemctl restart {}", self.model.shape.resolver());
@@ -166,6 +170,74 @@ impl House {
     }
 }
 
+impl Text {
+    fn new(syntax: Syntax, text: &str) -> Self {
+        let lines = text.lines().map(str::to_owned).collect();
+        Self { syntax, lines }
+    }
+
+    fn blank(syntax: Syntax) -> Self {
+        Self::new(syntax, syntax.head())
+    }
+
+    /// A wildcard of OpenWrt is an option of the first section.
+    fn add(&mut self, name: Name, data: &str) {
+        let position = match (self.syntax, name) {
+            (Syntax::Uci, WILDCARD) => self.syntax.head().lines().count(),
+            _ => self.lines.len(),
+        };
+        let entry = Self::new(self.syntax, &self.syntax.entry(name, data));
+        self.lines.splice(position..position, entry.lines);
+    }
+
+    fn delete(&mut self, name: Name) {
+        for data in all_data(name) {
+            if let Some(lines) = self.entry(name, data) {
+                self.lines.drain(lines);
+            }
+        }
+    }
+
+    fn entry(&self, name: Name, data: &str) -> Option<Range<usize>> {
+        self.find(name, data, |line| Some(line))
+    }
+
+    /// The last lines that `read` takes for this entry. A comment may follow each.
+    fn find(&self, name: Name, data: &str, read: fn(&str) -> Option<&str>) -> Option<Range<usize>> {
+        let entry = self.syntax.entry(name, data);
+        let count = entry.lines().count();
+        let is_equal = |(line, wanted): (&String, &str)| {
+            read(line).is_some_and(|line| line.split('#').next().unwrap().trim() == wanted.trim())
+        };
+        let mut windows = self.lines.windows(count);
+        let start = windows.rposition(|lines| lines.iter().zip(entry.lines()).all(is_equal))?;
+        Some(start..start + count)
+    }
+}
+
+impl fmt::Display for Text {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.lines.iter().try_for_each(|line| writeln!(f, "{line}"))
+    }
+}
+
+/// A disabled line as the owner enables it. Version 0.10.0 has its mark at the beginning.
+fn uncommented(line: &str) -> Option<&str> {
+    let old = line.strip_prefix("# moved to router-hosts: ");
+    old.or(line
+        .strip_prefix('#')
+        .filter(|line| line.contains(" # router-hosts ")))
+}
+
+/// All that the owner can enter for a name.
+fn all_data(name: Name) -> impl Iterator<Item = &'static str> {
+    let data = match name {
+        CNAME => vec![HOSTS[0], HOSTS[1], steps::HOSTS[0]],
+        _ => ADDRESSES.to_vec(),
+    };
+    data.into_iter()
+}
+
 impl Syntax {
     /// The lines before the entries.
     fn head(self) -> &'static str {
@@ -175,15 +247,6 @@ impl Syntax {
             Self::Unbound => "server:\n",
             Self::Uci => "config dnsmasq\n\toption domain 'lan'\n",
         }
-    }
-
-    /// A wildcard of OpenWrt is an option of the first section.
-    fn add(self, text: &mut String, name: Name, data: &str) {
-        let position = match (self, name) {
-            (Self::Uci, WILDCARD) => self.head().len(),
-            _ => text.len(),
-        };
-        text.insert_str(position, &self.entry(name, data));
     }
 
     /// The lines of one entry.

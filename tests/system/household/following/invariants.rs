@@ -2,13 +2,13 @@
 
 use serde_json::Value;
 
-use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD, stem};
+use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD};
 use crate::household::dhcp::offer;
 use crate::household::house::House;
 use crate::household::invariants::{all, ensure, list, until};
 use crate::household::network::{VIRTUAL_ADDRESSES, ask};
 use crate::household::routers;
-use crate::household::steps::{Fault, Mishap, Name, Place, Shape};
+use crate::household::steps::{Fault, Name, Place, Shape};
 
 const LAST_EDIT: &str = "9, the last edit counts";
 
@@ -24,7 +24,6 @@ impl House {
             return Ok(());
         }
         let result = all([
-            self.no_entry_contradicts(),
             self.files_are_current(),
             self.resolvers_give_last_edits(),
             self.virtual_address_gives_last_edits(),
@@ -34,18 +33,7 @@ impl House {
         result.map_err(|violation| format!("{LAST_EDIT}: {violation}"))
     }
 
-    /// The owner corrects each such entry that the status names.
-    fn no_entry_contradicts(&self) -> Result<(), String> {
-        let found = self.model.contradictions().into_iter();
-        all(found.map(|(source, name)| {
-            Err(format!(
-                "the entry {name} of {source} is outdated, and the status does not name it"
-            ))
-        }))
-    }
-
-    /// With consent, a machine has disabled its outdated entries, and has no fallback line that could hide a typed wildcard.
-    /// Without, it has changed no entry.
+    /// Each file has the right entries and no others. A machine that may edit leaves no fallback line that could hide a typed wildcard.
     fn files_are_current(&self) -> Result<(), String> {
         let model = &self.model;
         let read = Source::all(model.shape).filter(|&source| model.is_read(source));
@@ -53,10 +41,10 @@ impl House {
             let needs_line = model.data.last_edits.entries.contains_key(WILDCARD)
                 && !model.file(source).entries.contains_key(WILDCARD);
             let is_left_over = !needs_line && self.has_fallback_line(source);
-            ensure(!is_left_over || !model.has_consent(source), || {
+            ensure(!is_left_over || !model.allows_edits(source), || {
                 format!("{source} has a left-over fallback line for {WILDCARD}")
             })?;
-            self.file_agrees(model, source)
+            self.file_agrees(source)
         }))
     }
 
@@ -119,14 +107,8 @@ impl House {
         model.promised_by(source, name)
     }
 
-    /// Ends a step. If several files have a name, the cluster tells which of them was first.
+    /// Ends a step. If several files have an equal entry for a name of the cluster, the cluster tells which has taken it.
     pub(crate) fn note_homes(&mut self) -> Result<(), String> {
-        let sources = Vec::from_iter(Source::all(self.model.shape));
-        for &source in &sources {
-            if self.model.is_read(source) {
-                self.model.file_mut(source).may_be_disabled.clear();
-            }
-        }
         let model = &self.model;
         if !model.following.has_begun || model.is_unsteady() {
             return Ok(());
@@ -138,9 +120,16 @@ impl House {
         let export = until(|| self.on(desk).run("router-hosts export"))?;
         for name in NAMES {
             let row = list(&export).iter().find(|row| has_name(row, name));
-            let is_home = |&&source: &&Source| row.is_some_and(|row| self.lives_in(row, source));
-            if let Some(&home) = sources.iter().find(is_home) {
-                self.model.data.last_edits.homes.insert(name, home);
+            let is_home = |&source: &Source| {
+                self.model.file(source).entries.contains_key(name)
+                    && row.is_some_and(|row| self.lives_in(row, source))
+            };
+            let home = Source::all(self.model.shape).find(is_home);
+            let last = &mut self.model.data.last_edits;
+            if let Some(home) = home
+                && last.homes(name).is_empty()
+            {
+                last.add_home(name, home);
             }
         }
         Ok(())
@@ -176,7 +165,7 @@ impl House {
         let mut homes = Vec::from_iter(Source::all(model.shape));
         homes.retain(|&source| {
             let file = model.file(source);
-            file.is_followed && (file.entries.contains_key(name) || file.waiting.contains(name))
+            file.is_followed && (file.entries.contains_key(name) || file.waiting.contains_key(name))
         });
         let lives_there = |row: &&Value| homes.iter().any(|&source| self.lives_in(row, source));
         match homes.iter().find(|&&source| model.is_read(source)) {
@@ -184,23 +173,8 @@ impl House {
                 "the entry {name} of {source} is dead, because the name lives elsewhere: {}",
                 described(rows)
             )),
-            _ => all(rows.iter().map(|row| self.is_movable_with_consent(row))),
+            _ => Ok(()),
         }
-    }
-
-    fn is_movable_with_consent(&self, row: &Value) -> Result<(), String> {
-        let model = &self.model;
-        let is_home = |&source: &Source| model.is_read(source) && self.lives_in(row, source);
-        let Some(home) = Source::all(model.shape).find(is_home) else {
-            return Ok(());
-        };
-        let is_movable = list(&row["tags"]).contains(&"resolver:movable".into());
-        ensure(is_movable == model.has_consent(home), || {
-            format!(
-                "this row of {home} is movable: {is_movable}: {}",
-                described(&[row])
-            )
-        })
     }
 
     fn lives_in(&self, row: &Value, source: Source) -> bool {
@@ -211,50 +185,22 @@ impl House {
         list(&row["tags"]).contains(&tag.into())
     }
 
-    /// Whether a text says that a resolver repeats names while the owner does not let it be followed. The step `follow` ends that.
-    pub(crate) fn is_about_unfollowed(&self, text: &Value) -> bool {
-        let model = &self.model;
-        let text = text.as_str().unwrap_or_default();
-        Source::all(model.shape).any(|source| {
-            !model.is_followed(source)
-                && !model.file(source).entries.is_empty()
-                && text.contains(&format!("{} repeats ", model.spoken_name(source)))
-        })
+    /// Whether a problem is the notice about an outdated entry that this resolver has had.
+    pub(crate) fn is_about_old_copy(&self, problem: &Value) -> bool {
+        let was_outdated = |(source, name)| self.model.file(source).outdated.contains(name);
+        // The advice of `doctor` repeats the problems of the status without their codes.
+        let is_notice = problem["code"] == "FOLLOW_OLD_COPY" || problem["code"].is_null();
+        is_notice && self.entry_in(problem).is_some_and(was_outdated)
     }
 
-    /// Whether a stopped resolver repeats a name that has moved to the cluster. The owner follows it again after the repair.
-    fn remedy_awaits_resolver(&self, problem: &Value) -> bool {
+    /// Whether a problem names an outdated entry that stays until the repair of its resolver.
+    fn awaits_repair(&self, problem: &Value) -> bool {
         let model = &self.model;
-        let Some((source @ Source::Node(place), name)) = self.entry_in(problem) else {
-            return false;
+        let is_stuck = |(source, name)| {
+            let entry = model.file(source).entries.get(name);
+            entry.is_some() && entry != model.data.last_edits.entries.get(name)
         };
-        problem["code"] == "FOLLOW_REPEATED"
-            && model.has_any(place, &[Fault::Resolver, Fault::Settings])
-            && model.file(source).entries.contains_key(name)
-            && model.data.last_edits.moved.contains(name)
-    }
-
-    /// Whether an outdated entry waits for the stopped dnsmasq of its router, without which no change can be checked.
-    fn job_awaits_router(&self, problem: &Value) -> bool {
-        let model = &self.model;
-        let Some((source @ Source::Router(gate), name)) = self.entry_in(problem) else {
-            return false;
-        };
-        problem["code"] == "FOLLOW_OUTDATED"
-            && model.has_mishap(gate, &[Mishap::Dnsmasq])
-            && model.file(source).may_be_disabled.contains(name)
-    }
-
-    /// Whether a text names an old copy that this resolver has had.
-    pub(crate) fn is_about_old_copy(&self, text: &Value) -> bool {
-        let model = &self.model;
-        let text = text.as_str().unwrap_or_default();
-        Source::all(model.shape).any(|source| {
-            let mut disabled = model.file(source).times_disabled.keys();
-            text.contains("ignored an old copy")
-                && text.contains(&model.spoken_name(source))
-                && disabled.any(|(name, _)| text.contains(stem(name)))
-        })
+        problem["code"] == "FOLLOW_OUTDATED" && self.entry_in(problem).is_some_and(is_stuck)
     }
 
     /// Each remedy has ended its warning. Only a fault excuses that edits wait.
@@ -267,10 +213,8 @@ impl House {
             .filter(|problem| is_about_following(problem))
             .map(|problem| {
                 let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
-                    || self.is_about_unfollowed(&problem["text"])
-                    || self.remedy_awaits_resolver(problem)
-                    || self.job_awaits_router(problem)
-                    || self.is_about_old_copy(&problem["text"]);
+                    || self.awaits_repair(problem)
+                    || self.is_about_old_copy(problem);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))
     }

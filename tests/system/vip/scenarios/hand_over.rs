@@ -40,10 +40,7 @@ fn a_standby_answers_while_the_job_restarts_the_resolver() {
         &lan.machines[A],
         "router-hosts host update tv.lan --ip 10.0.1.55 --move",
     );
-    until(
-        &lan.machines[A],
-        "grep 'moved to router-hosts' /etc/dnsmasq.conf",
-    );
+    until(&lan.machines[A], "grep 'to enable it' /etc/dnsmasq.conf");
     wait_for("the address has moved", || {
         if lan.moves() == 0 {
             return Err("it has not moved".to_owned());

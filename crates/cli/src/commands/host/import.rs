@@ -214,7 +214,18 @@ pub(in crate::commands) async fn run(
     let report = import.report(value, Imports::Done(done.report));
     import.warn(&report, output);
     let mut report = report.with_warnings(&warnings);
-    if let Some(original) = original {
+    let deleted_rows = match before {
+        Some(before) => exact::deleted_rows(before, &report, client, output).await,
+        None => Vec::new(),
+    };
+    // A followed name exists already, so its line of a hosts file creates no host.
+    let mut followed_note = None;
+    if import.content.is_converted() || report.created < report.processed {
+        followed_note = followed::note_on_entries(&names, client).await;
+    }
+    if let Some(original) = original
+        && followed_note.is_none()
+    {
         let nodes = match report.content.reservations.read {
             0 => Some(Vec::new()),
             _ => addresses_of_nodes(client, output).await,
@@ -229,21 +240,15 @@ pub(in crate::commands) async fn run(
             copy_lacks_records,
         );
     }
-    let deleted_rows = match before {
-        Some(before) => exact::deleted_rows(before, &report, client, output).await,
-        None => Vec::new(),
-    };
-    // A followed name exists already, so its line of a hosts file creates no host.
-    if import.content.is_converted() || report.created < report.processed {
-        followed::take_over(&names, client, output).await?;
-    }
     output.report(&exact::ImportReport {
         imported: &report,
         deleted_rows,
         not_compared: Vec::new(),
     })?;
     note_other();
-    if let Some(file) = import.content.hosts_file()
+    if let Some(note) = followed_note {
+        output.note(&note);
+    } else if let Some(file) = import.content.hosts_file()
         && take != Take::Records
     {
         if output.format() == Format::Table

@@ -118,8 +118,8 @@ async fn ask(
     Ok(replaced)
 }
 
-/// The rows beside which `new` would be a further address. Among the hosts of a failover name, the nodes select. The
-/// leader rejects each change of a followed name that cannot move.
+/// The rows beside which `new` would be a further address. Among the hosts of a failover name, the nodes select. Without
+/// `--move`, the leader rejects each change of a name whose entry cannot be disabled.
 async fn rivals(new: &HostFields, client: &mut Client) -> Result<Vec<Host>, Failure> {
     // This read needs no quorum. The update checks the version.
     let view = View {
@@ -139,7 +139,7 @@ async fn rivals(new: &HostFields, client: &mut Client) -> Result<Vec<Host>, Fail
     rivals.retain(|host| {
         is_rival(host, new)
             && host.failover().is_none()
-            && (host.followed_from().is_none() || host.is_movable())
+            && (host.followed_from().is_none() || host.is_movable() || client.may_move())
     });
     Ok(rivals)
 }

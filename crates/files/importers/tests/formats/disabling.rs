@@ -75,9 +75,12 @@ fn a_group_is_disabled_in_all_its_files_but_only_if_all_its_names_are_outdated()
         disabled_entries(&plan),
         ["cname=files.lan,nas.lan", "10.0.0.7 nas.lan"]
     );
+    let after = &plan.edits[1].after;
+    let number = after.lines().find_map(hosts_formats::mark::number).unwrap();
+    let mark = format!("# router-hosts {number}: to enable it, remove only the first #");
     assert_eq!(
-        plan.edits[1].after,
-        "# moved to router-hosts: 10.0.0.7 nas.lan\n10.0.0.7 tv.lan\n"
+        *after,
+        format!("#10.0.0.7 nas.lan {mark}\n10.0.0.7 tv.lan\n")
     );
 }
 

@@ -1,11 +1,12 @@
 //! The rows and the disabled lines for the whole settings of a resolver.
 
 use entries::{
-    Cluster, Edit, EntryGroups, Remark, SettingsFile, Syntax, disabled_again, own_rows, restored,
+    Cluster, Edit, EntryGroups, Marks, Remark, SettingsFile, Syntax, disabled_again, own_rows,
+    restored,
 };
 use hosts::{Address, HostFields};
+use hosts_formats::mark;
 
-const MARK: &str = "# moved to router-hosts: ";
 const DHCP: &str = "domain=lan\ndhcp-range=10.0.0.100,10.0.0.200\n";
 
 pub(crate) fn files(texts: &[(Syntax, &str)]) -> Vec<SettingsFile> {
@@ -72,7 +73,7 @@ pub(crate) fn rows(plan: &Moved) -> Vec<String> {
 
 pub(crate) fn disabled(plan: &Moved) -> Vec<&str> {
     let lines = plan.edits.iter().flat_map(|edit| edit.after.lines());
-    lines.filter_map(|line| line.strip_prefix(MARK)).collect()
+    lines.filter_map(mark::disabled_text).collect()
 }
 
 #[test]
@@ -144,6 +145,34 @@ fn restoring_keeps_later_lines_and_names_a_changed_one() {
     );
 }
 
+#[test]
+fn an_enabled_line_keeps_only_its_own_comment_and_gets_a_new_mark() {
+    let enabled = |line: &str| mark::disabled(line, 41).replacen('#', "", 1);
+    let lines = [
+        "host-record=nas.lan,10.0.0.7 # attic",
+        "host-record=tv.lan,10.0.0.8",
+    ];
+    let plan = moved(&[(Syntax::Dnsmasq, &lines.map(enabled).join("\n"))]);
+    assert_eq!(rows(&plan), ["10.0.0.7 nas.lan # attic", "10.0.0.8 tv.lan"]);
+    assert_eq!(disabled(&plan), lines);
+    assert!(!plan.edits[0].after.contains("router-hosts 41:"));
+}
+
+#[test]
+fn an_edit_of_version_0_10_is_repeated_and_taken_back_with_its_comment() {
+    let edit = Edit {
+        path: "/etc/hosts".to_owned(),
+        syntax: Syntax::Hosts,
+        before: "10.0.0.7 nas\n".to_owned(),
+        after: "# moved to router-hosts: 10.0.0.7 nas\n".to_owned(),
+    };
+    let later = |text: &str| format!("{text}10.0.0.8 tv\n");
+    let repeated = disabled_again(&edit, &later(&edit.before)).unwrap();
+    assert_eq!(repeated, later(&edit.after));
+    let enabled = restored(Syntax::Hosts, &edit, &repeated).unwrap();
+    assert_eq!(enabled, later(&edit.before));
+}
+
 const PIHOLE: &str = r#"[dns]
 hosts = ["10.0.0.7 nas # attic","0.0.0.0 ads.example"]
 cnameRecords = ["files.home,nas.home"] ### CHANGED
@@ -208,7 +237,16 @@ fn sections_of_openwrt_return_after_uci_has_dropped_the_comments() {
         .split_inclusive('\n')
         .filter(|line| !line.starts_with('#'))
         .collect();
+    let marks_in = |text: &str| {
+        let mut marks = Marks::default();
+        marks.add(Syntax::Uci, text);
+        marks.numbers
+    };
+    assert_eq!(marks_in(&edit.after).len(), 1);
+    assert_eq!(marks_in(&committed), marks_in(&edit.after));
+
     let back = restore(&committed);
+    assert_eq!(marks_in(&back), [].into());
     assert_eq!(moved(&[(Syntax::Uci, &back)]).rows, plan.rows);
     assert_eq!(restore(&back), back);
     let again = disabled_again(edit, &back).unwrap();

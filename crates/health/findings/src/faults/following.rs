@@ -17,7 +17,7 @@ pub enum FollowFault {
     Waiting { why: String },
     /// The first entry that is skipped for one reason, and the number of the others.
     Skipped { entry: SkippedEntry, more: usize },
-    /// The first entry that repeats a name of the cluster, and the number of the others with the same remedy.
+    /// The first entry that repeats a name of the cluster in a resolver that is not followed, and the number of the others with the same remedy.
     Repeated { entry: RepeatedEntry, more: usize },
     /// The first entry that an edit elsewhere has replaced, why it is not disabled, and the number of the others.
     Outdated {
@@ -34,9 +34,15 @@ pub enum FollowFault {
         place: String,
         more: usize,
     },
+    /// The first name that has lately outlasted its entry, the resolver in which it lives, and the number of the others.
+    NameStays {
+        name: String,
+        home: String,
+        more: usize,
+    },
 }
 
-/// An entry that an edit elsewhere has replaced (ADR 90).
+/// An entry that an edit elsewhere has replaced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OutdatedEntry {
     pub name: String,
@@ -73,8 +79,6 @@ pub enum SkipReason {
     Conflict,
     /// Another writer has the host, the MAC or the reserved address of a static lease.
     LeaseConflict,
-    /// A user has removed this name with these data from the cluster.
-    Removed,
     /// The other resolvers would answer the CNAME without an address.
     PublicTarget,
     /// The cluster cannot have the entry, for this reason.
@@ -108,9 +112,7 @@ impl FollowFault {
     /// The name for which the entry has other data than the cluster.
     fn contradicted_name(&self) -> Option<String> {
         match self {
-            Self::Skipped { entry, .. }
-                if matches!(entry.reason, SkipReason::Conflict | SkipReason::Removed) =>
-            {
+            Self::Skipped { entry, .. } if entry.reason == SkipReason::Conflict => {
                 Some(entry.name.clone())
             }
             Self::Outdated { name, .. } => Some(name.clone()),
@@ -130,7 +132,6 @@ impl FollowFault {
                 let code = match entry.reason {
                     SkipReason::Conflict => Code::FollowConflict,
                     SkipReason::LeaseConflict => Code::FollowLeaseConflict,
-                    SkipReason::Removed => Code::FollowRemoved,
                     SkipReason::PublicTarget => Code::FollowCnameLocal,
                     SkipReason::Unsupported(why) => {
                         values.push(why);
@@ -156,6 +157,9 @@ impl FollowFault {
             ),
             Self::OldCopy { name, place, more } => {
                 (Code::FollowOldCopy, vec![name, place, more.to_string()])
+            }
+            Self::NameStays { name, home, more } => {
+                (Code::FollowNameStays, vec![name, home, more.to_string()])
             }
         }
     }
@@ -184,7 +188,6 @@ impl FollowFault {
             Code::FollowWaiting => Some(Self::Waiting { why: value(0)? }),
             Code::FollowConflict => skipped(SkipReason::Conflict),
             Code::FollowLeaseConflict => skipped(SkipReason::LeaseConflict),
-            Code::FollowRemoved => skipped(SkipReason::Removed),
             Code::FollowCnameLocal => skipped(SkipReason::PublicTarget),
             Code::FollowUnsupported => skipped(SkipReason::Unsupported(value(3)?)),
             Code::FollowOutdated => Some(Self::Outdated {
@@ -197,6 +200,11 @@ impl FollowFault {
             Code::FollowOldCopy => Some(Self::OldCopy {
                 name: value(0)?,
                 place: value(1)?,
+                more: value(2)?.parse().ok()?,
+            }),
+            Code::FollowNameStays => Some(Self::NameStays {
+                name: value(0)?,
+                home: value(1)?,
                 more: value(2)?.parse().ok()?,
             }),
             Code::FollowRepeated => Some(Self::Repeated {
@@ -254,25 +262,31 @@ impl FollowingFault {
                 more,
                 why,
                 is_waiting,
-            } => (
-                format!(
+            } => {
+                let (why, remedy) = super::delay::Delay::split(why);
+                let fact = format!(
                     "{resolver} still has an outdated entry for {name} ({place}){}, because {why}",
                     and_more(*more)
-                ),
-                Remedy::by_hand(if *is_waiting {
-                    "correct that if it lasts; the entry is then disabled"
-                } else {
-                    "delete the entry, also from any source of that file"
-                }),
-            ),
+                );
+                let remedy = match remedy.or(is_waiting.then_some("correct that if it lasts")) {
+                    Some(remedy) => format!("{remedy}; the entry is then disabled"),
+                    None => "delete the entry, also from any source of that file".to_owned(),
+                };
+                (fact, Remedy::ByHand(remedy))
+            }
             FollowFault::OldCopy { name, place, more } => (
                 format!(
                     "the cluster has ignored an old copy of {name} ({place}){} in {resolver}, because an edit elsewhere has replaced or deleted its data",
                     and_more(*more)
                 ),
-                Remedy::by_hand(
-                    "if you meant that entry, set the name by command or in the web UI",
+                Remedy::by_hand("if you meant that entry, enable it or type it again"),
+            ),
+            FollowFault::NameStays { name, home, more } => (
+                format!(
+                    "{resolver} has lost its entry for {name}{}, but the name stays, because it lives in {home}",
+                    and_more(*more)
                 ),
+                Remedy::by_hand("to end the name, delete it there"),
             ),
             FollowFault::Repeated { entry, more } => {
                 let RepeatedEntry { name, place, .. } = entry;
@@ -316,10 +330,6 @@ fn skipped(resolver: &str, entry: &SkippedEntry, more: usize) -> (String, Remedy
         SkipReason::LeaseConflict => (
             "another host has the name, the MAC or the address of that static lease",
             "correct the static lease, or that host",
-        ),
-        SkipReason::Removed => (
-            "a user has removed it from the cluster",
-            "delete the entry, or add the name to the cluster again",
         ),
         SkipReason::PublicTarget => (
             "the target of that CNAME is no local name",

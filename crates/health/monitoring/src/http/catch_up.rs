@@ -1,6 +1,6 @@
 //! The check `current`: the node has a leader, and its resolver has caught up since the node's start or its last cut.
 //!
-//! With consent to edits, catching up includes that its outdated entries are disabled (ADR 90). Later ones count only once
+//! Unless it is read-only, catching up includes that its outdated entries are disabled (ADR 86). Later ones count only once
 //! they are a problem, as an old copy is at once: an ordinary move takes seconds, and its restart needs a standby with the full rank.
 //!
 //! Only requests drive the check, so it costs nothing on a node without requests.
@@ -72,7 +72,7 @@ impl CatchUp {
     }
 }
 
-/// Whether the entries of a resolver with consent keep its names from being current.
+/// Whether the entries of a resolver that is not read-only keep its names from being current.
 fn may_answer_old(report: Option<&FollowedResolver>, progress: Progress) -> bool {
     let Some(report) = report else {
         return true;

@@ -1,7 +1,7 @@
-//! What the nodes report about the own entries of resolvers that are not followed.
+//! What the nodes report about the own entries of resolvers that the cluster does not follow.
 
 use diagnosis::dns::Judgement;
-use findings::faults::following::{FollowFault, FollowingFault};
+use findings::faults::following::{FollowFault, FollowingFault, SkipReason, SkippedEntry};
 use findings::{Code, Finding, Subject, SubjectKind};
 use proto::cluster::{Fault, NodeStatus, Router, router_copy};
 
@@ -48,6 +48,41 @@ pub(super) fn findings(
                 }));
             }
         }
+    }
+    all
+}
+
+/// The names that only a running Unbound has, if another resolver of its site lacks them. Following does not read them.
+pub(super) fn runtime_names(judgement: &Judgement<'_>) -> Vec<Finding> {
+    let mut checks = Vec::new();
+    for node in judgement.machines.iter().map(|machine| machine.node) {
+        if let Some(check) = node.resolver.as_ref().filter(|_| node.reachable) {
+            checks.push((node, &check.runtime_names));
+        }
+    }
+
+    let mut all = Vec::new();
+    for &(node, names) in &checks {
+        let is_missing = |name: &&String| {
+            let mut of_site = checks.iter().filter(|(other, _)| other.site == node.site);
+            of_site.any(|(_, others)| !others.contains(name))
+        };
+        let missing = Vec::from_iter(names.iter().filter(is_missing));
+        let Some((first, others)) = missing.split_first() else {
+            continue;
+        };
+        let entry = SkippedEntry {
+            name: (*first).clone(),
+            place: "`unbound-control list_local_data`".to_owned(),
+            reason: SkipReason::Unsupported("the cluster reads only Unbound's files".to_owned()),
+        };
+        let more = others.len();
+        all.push(Subject::node(&node.name).has(FollowingFault {
+            fault: FollowFault::Skipped { entry, more },
+            is_router: false,
+            machine: diagnosis::wire::machine(node),
+            awaited: None,
+        }));
     }
     all
 }

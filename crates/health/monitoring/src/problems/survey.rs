@@ -108,6 +108,7 @@ impl Survey {
         let of_entries = own_entries::findings(&self.judgement(), &self.routers, &unshared);
         all.extend(following::without_followed(unshared, &self.nodes));
         all.extend(following::without_followed(of_entries, &self.nodes));
+        all.extend(own_entries::runtime_names(&self.judgement()));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::incomplete_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));

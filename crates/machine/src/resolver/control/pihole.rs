@@ -5,9 +5,10 @@
 
 use super::readiness::PAUSE;
 use super::{Control, Loaded};
-use crate::system::files::unusable;
+use crate::system::files::{changed_at, unusable};
 use crate::system::hand_over::HandOver;
 use ::pihole::Document;
+use publish::hooks::reload::PIHOLE;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,6 +16,47 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 impl Control {
+    /// Waits until a Pi-hole has no restart of its own ahead or in progress, or is known to be down. The job needs this,
+    /// because the edit in Pi-hole's page that gives it work also restarts Pi-hole.
+    pub(crate) fn until_settled(&self) {
+        if !self.resolver.kind.profile().is_pihole {
+            return;
+        }
+        let deadline = Instant::now() + REACTION_TIME;
+        while Instant::now() < deadline {
+            if self.answers() || self.listens_in_separate_network() {
+                if !self.has_recent_change() {
+                    return;
+                }
+                thread::sleep(PAUSE);
+            } else if !happens_within(EXEC_TIME, || self.runs()) || self.is_down() {
+                return;
+            } else {
+                // It answers before it watches its settings.
+                thread::sleep(SETTLING_TIME);
+            }
+        }
+    }
+
+    /// As [`Self::until_settled`], unless Pi-hole has loaded the written files by itself, and so gets no restart.
+    pub(crate) fn settle_before_restart(&self) {
+        if self.loaded.get() != Loaded::Present {
+            self.until_settled();
+        }
+    }
+
+    /// Whether Pi-hole has got new settings, or has started, within [`SETTLING_TIME`].
+    fn has_recent_change(&self) -> bool {
+        let mut paths = self.resolver.kind.adapter().settings_files(&self.resolver);
+        if self.resolver.container.is_none() {
+            paths.push(PIHOLE.pid_file.into());
+        }
+        let mut ages = paths
+            .iter()
+            .filter_map(|path| changed_at(path)?.elapsed().ok());
+        ages.any(|age| age < SETTLING_TIME)
+    }
+
     /// Calls `write`, which changes `misc.dnsmasq_lines`, and returns when Pi-hole runs with those lines.
     pub(in crate::resolver) fn write_pihole_lines(
         &self,
@@ -96,7 +138,7 @@ impl Control {
 }
 
 /// The text `new` with the changes from `old` to `present`.
-fn rebased(old: &str, new: &str, present: &str) -> Result<String, String> {
+pub(super) fn rebased(old: &str, new: &str, present: &str) -> Result<String, String> {
     if present == old {
         return Ok(new.to_owned());
     }
@@ -108,7 +150,11 @@ fn rebased(old: &str, new: &str, present: &str) -> Result<String, String> {
 
 /// Whether the condition holds within [`REACTION_TIME`].
 fn happens(condition: impl Fn() -> bool) -> bool {
-    let deadline = Instant::now() + REACTION_TIME;
+    happens_within(REACTION_TIME, condition)
+}
+
+fn happens_within(limit: Duration, condition: impl Fn() -> bool) -> bool {
+    let deadline = Instant::now() + limit;
     while !condition() {
         if Instant::now() >= deadline {
             return false;
@@ -120,3 +166,9 @@ fn happens(condition: impl Fn() -> bool) -> bool {
 
 /// How long Pi-hole may take to notice a write. It looks once a second.
 const REACTION_TIME: Duration = Duration::from_secs(30);
+
+/// How long a Pi-hole that restarts itself may lack its process id. After that, it counts as stopped.
+const EXEC_TIME: Duration = Duration::from_secs(5);
+
+/// A Pi-hole that still answers after this time does not restart for a write.
+const SETTLING_TIME: Duration = Duration::from_secs(2);

@@ -150,39 +150,50 @@ pub(crate) fn reload(service: Service) -> Result<(), Failure> {
 
 /// `uci commit` would also take the changes that the user has staged.
 pub(crate) fn refuse_staged_changes() -> Result<(), Failure> {
-    let path = Path::new(UCI_FILE);
+    if has_staged_changes()? {
+        return Err(unusable(
+            Path::new(UCI_FILE),
+            "it has changes that are not committed (see `uci changes dhcp`): commit or revert them first",
+        ));
+    }
+    Ok(())
+}
+
+pub(crate) fn has_staged_changes() -> Result<bool, Failure> {
     let staged = Command::new("uci")
         .args(["changes", "dhcp"])
         .output()
-        .map_err(|cause| unusable(path, cause))?;
-    match staged.stdout.trim_ascii().is_empty() {
-        true => Ok(()),
-        false => Err(unusable(
-            path,
-            "it has changes that are not committed (see `uci changes dhcp`): commit or revert them first",
-        )),
-    }
+        .map_err(|cause| unusable(Path::new(UCI_FILE), cause))?;
+    Ok(!staged.stdout.trim_ascii().is_empty())
 }
 
-/// Fails while LuCI has edits that are saved, or applied and not yet confirmed. `uci changes` shows neither.
+/// Fails while [`has_luci_edits`].
 pub(crate) fn refuse_luci_edits() -> Result<(), Failure> {
+    if has_luci_edits()? {
+        return Err(unusable(
+            Path::new(UCI_FILE),
+            "LuCI has pending edits, which would then change the wrong entries: apply or revert its \
+             \"Unsaved Changes\", or wait until that login expires",
+        ));
+    }
+    Ok(())
+}
+
+/// Whether LuCI has edits that are saved, or applied and not yet confirmed. `uci changes` shows neither.
+pub(crate) fn has_luci_edits() -> Result<bool, Failure> {
     let path = Path::new(UCI_FILE);
     let unknown = |cause| unusable(path, format!("cannot read {RPCD_STATE}: {cause}"));
     let directories = match Path::new(RPCD_STATE).read_dir() {
-        Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(()),
+        Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(false),
         listed => listed.map_err(unknown)?,
     };
     for directory in directories {
         let edits = directory.map_err(unknown)?.path().join("dhcp");
         if edits.metadata().is_ok_and(|file| file.len() > 0) {
-            return Err(unusable(
-                path,
-                "LuCI has pending edits, which would then change the wrong entries: apply or revert its \
-                 \"Unsaved Changes\", or wait until that login expires",
-            ));
+            return Ok(true);
         }
     }
-    Ok(())
+    Ok(false)
 }
 
 /// Makes these lines present or absent, and returns whether that has changed anything.

@@ -197,7 +197,7 @@ async fn require_suitable(source: &Source, entries: Option<Entries>) -> Result<(
     Ok(())
 }
 
-/// Without a value of `--entries`, only the first run gives the consent.
+/// Without a value of `--entries`, only the first run allows edits.
 fn edits_for(source: &Source, entries: Option<Entries>) -> Edits {
     match entries {
         Some(Entries::Follow) => Edits::Allow,
@@ -339,7 +339,7 @@ async fn share_front(login_file: Option<&Path>, user: &impl User) -> Result<bool
     }
 }
 
-/// Follows `source` with the wanted consent. A followed one adopts the equal names of the cluster only if it `begins_again`.
+/// Follows `source` with the wanted `edits`. A followed one releases the names that it lacks only if it `begins_again`.
 async fn start(
     source: &Source,
     edits: Edits,
@@ -353,8 +353,8 @@ async fn start(
     } else {
         source.start(edits, client, user).await?
     };
-    // A router keeps its consent, also while no node follows it. So only the report tells whether the user must log in.
-    source.set_consent(edits, report, login, client).await
+    // A router keeps that setting, also while no node follows it. So only the report tells whether the user must log in.
+    source.set_edits(edits, report, login, client).await
 }
 
 /// Shows the report of a step among the notes of its command, if the step has changed anything. Returns whether it has.

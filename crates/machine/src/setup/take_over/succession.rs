@@ -1,6 +1,6 @@
 //! The jobs of a replaced machine that no row of the cluster describes: following, and the resolver's own settings (ADR 86).
 //!
-//! The rows of a followed resolver are orphans by now. The successor adopts each one when its entry is back.
+//! The rows of a followed resolver are released by now. The successor adopts each one when its entry is back.
 
 use crate::User;
 use crate::following::Source;
@@ -108,7 +108,7 @@ pub(super) async fn followed_in_cluster(
     for change in &changes {
         let is_by_node = matches!(
             Origin::of(&change.request),
-            Some(Origin::Orphaning | Origin::EarlierRelease)
+            Some(Origin::Release | Origin::EarlierRelease)
         );
         let earlier = change.differences.iter().flat_map(|row| &row.before);
         for owner in earlier.filter_map(|row| followed_owner(row)) {

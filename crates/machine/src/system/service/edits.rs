@@ -1,4 +1,4 @@
-//! Installs and removes the systemd unit of the job that disables outdated entries (ADR 90).
+//! Installs and removes the systemd unit of the job that disables outdated entries (ADR 86).
 //!
 //! On OpenWrt and in the image, the node starts that job itself.
 
@@ -33,7 +33,7 @@ pub(crate) fn obstacle(node: &OwnNode) -> Option<Failure> {
     )))
 }
 
-/// Starts the job if the systemd service of the machine has a `config` with consent, and removes it otherwise.
+/// Starts the job if the systemd service of the machine has a `config` that allows edits, and removes it otherwise.
 pub(crate) fn fit_to(config: &Config) -> Result<(), Failure> {
     if config.follow.resolver && config.follow.allow_edits && is_of_root(&config_path()) {
         install()

@@ -266,7 +266,7 @@ fn warn_of_left_names(
     }
 }
 
-/// Whether the server itself disables its entry for `old`, which the change has moved to the cluster (ADR 90).
+/// Whether the server itself disables its entry for `old`, which the change has moved to the cluster (ADR 86).
 fn disables_entry(at: &AtServer<'_>, old: &Host) -> bool {
     match old.followed_from() {
         Some(FollowedFrom::Node(name) | FollowedFrom::Router(name)) => {

@@ -44,7 +44,7 @@ pub struct Follow {
     pub resolver: bool,
     /// The names of routers with a copy.
     pub routers: Vec<String>,
-    /// Whether an edit elsewhere disables entries of the resolver beside this node, and its entries change any name (ADR 90).
+    /// Whether an edit elsewhere disables entries of the resolver beside this node (ADR 86).
     pub allow_edits: bool,
 }
 

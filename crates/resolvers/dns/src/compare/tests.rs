@@ -375,6 +375,7 @@ fn a_reverse_answer_is_right_with_any_name_of_the_address() {
 fn a_resolver_need_not_complete_its_own_short_name() {
     let own = hosts::HostFields::parse_record("router", "A", "10.0.0.1").unwrap();
     let followed = hosts::FollowedEntries {
+        edited: Default::default(),
         owner: hosts::Owner::of_resolver("attic"),
         rows: Some(vec![own]),
     };
@@ -402,6 +403,7 @@ fn a_resolver_need_not_complete_its_own_short_name() {
 fn of_a_followed_name_only_the_forwarded_types_of_a_public_domain_are_judged() {
     let host = |name| hosts::HostFields::parse_record(name, "A", "10.0.0.8").unwrap();
     let followed = hosts::FollowedEntries {
+        edited: Default::default(),
         owner: hosts::Owner::of_resolver("attic"),
         rows: Some(["example.com", "www.example.com", "nas"].map(host).into()),
     };

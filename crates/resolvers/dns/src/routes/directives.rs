@@ -3,7 +3,7 @@
 //! | Record | Lines |
 //! |---|---|
 //! | a wildcard with addresses | `address=/*.DOMAIN/IP`, and `server=/*.DOMAIN/` for an empty answer to other types |
-//! | a CNAME that is a wildcard, leads through one, or is an orphan | `address=` with the addresses at the end of the chain |
+//! | a CNAME that is a wildcard, leads through one, or awaits its entry | `address=` with the addresses at the end of the chain |
 //! | another CNAME; MX; SRV; PTR | `cname=`; `mx-host=`; `srv-host=`; `ptr-record=` |
 //! | TXT and all other types | `dns-rr=NAME,TYPE,HEX`, and an empty `txt-record=` below the name |
 //!
@@ -268,7 +268,7 @@ fn form(
 
 /// dnsmasq has no CNAME for a wildcard, and follows none into a wildcard. Such a chain is replaced by its addresses.
 ///
-/// So is an orphan: its entry is expected back, and dnsmasq would not start with that and a second `cname=`.
+/// So is a CNAME whose entry is expected back: dnsmasq would not start with that and a second `cname=`.
 fn alias_form(
     hosts: &Projection,
     short: &ShortNames,
@@ -276,7 +276,7 @@ fn alias_form(
     target: Hostname,
 ) -> Result<Form, Inexpressible> {
     let is_wildcard = row.data.is_wildcard();
-    let mut needs_addresses = is_wildcard || hosts.is_orphan(row);
+    let mut needs_addresses = is_wildcard || hosts.awaits_entry(row);
     let mut name = target.clone();
     for _ in 0..CNAMES_MAX {
         let found = short.lookup(hosts, name.as_str());
@@ -395,9 +395,9 @@ mod tests {
     }
 
     #[test]
-    fn an_orphaned_cname_gets_no_line_that_its_returning_entry_would_repeat() {
+    fn a_released_cname_gets_no_line_that_its_returning_entry_would_repeat() {
         for (kind, expected) in [
-            (Origin::Orphaning, "address=/a.lan/10.0.0.5"),
+            (Origin::Release, "address=/a.lan/10.0.0.5"),
             (Origin::Following, "cname=a.lan,nas.lan"),
         ] {
             let mut hosts = projection("nas.lan A 10.0.0.5");

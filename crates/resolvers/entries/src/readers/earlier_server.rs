@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::earlier_server::HEADER;
+use hosts_formats::mark;
 
-use crate::MARK;
 use crate::readers::limits::NAMES_MAX;
 
 /// A line with the address of a name.
@@ -41,10 +41,11 @@ pub fn zone_entries(text: &str) -> BTreeMap<u32, ZoneEntry<'_>> {
     let mut zone = None;
     let mut addresses = 0;
     for (number, line) in (1..).zip(text.lines()).take(NAMES_MAX) {
-        if line.starts_with("# ") && line != HEADER && !line.starts_with(MARK) {
+        if line.starts_with("# ") && line != HEADER && mark::disabled_text(line).is_none() {
             comments.push(line);
             continue;
         }
+        let line = mark::strip(line);
         if let Some(name) = zone_name(line) {
             let comment = match comments[..] {
                 [only] if only.len() <= FILE_LINE_BYTES_MAX => only,

@@ -148,6 +148,7 @@ fn list_unknown(records: &mut Records, section: &Section) {
     let (line, kind) = (section.line, section.kind.as_str());
     let known = match kind {
         _ if section.is_foreign || WITHOUT_NAMES.has(kind) => return,
+        crate::marks::UCI_SECTION => return,
         "dnsmasq" => &SERVER_OPTIONS,
         "dhcp" => &POOL_OPTIONS,
         "host" | "domain" | "hostrecord" | "cname" | "srvhost" | "mxhost" | "dnsrr" => {

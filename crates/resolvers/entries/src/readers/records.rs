@@ -603,9 +603,10 @@ pub(crate) fn reverse_address(name: &str) -> Option<Address> {
     Some(Address::new(ip))
 }
 
-/// A comment on one line, shortened to the maximum length; `None` without text.
+/// A comment on one line, shortened to the maximum length; `None` without text. The mark of an enabled line is no part of it.
 pub fn one_line(text: &str) -> Option<Comment> {
     let breaks = |c: char| c.is_whitespace() || c.is_control();
+    let text = hosts_formats::mark::strip(text);
     let words: Vec<_> = text.split(breaks).filter(|word| !word.is_empty()).collect();
     let text = words.join(" ");
     let end = text.floor_char_boundary(COMMENT_BYTES_MAX);

@@ -1,30 +1,15 @@
-//! Orphans, requests, and the entries that repeat a name of the cluster.
+//! The entries that equal a name of the cluster.
 
-use hosts::{Command, HostEdit, HostFields, HostPatch, Origin, Owner, Tag, Tags};
+use std::collections::BTreeSet;
 
-use super::last_edit::Resolver;
-use super::{Cluster, DHCP, NAS, host, plan_for};
-use crate::Occasion::{NoMemory, Reading, Replacement, Request};
-use crate::{Memory, Plan, release};
+use hosts::{FollowedEntries, HostFields, ResolverEntries, Tag, Tags};
+
+use super::resolver::Resolver;
+use super::{Cluster, DHCP, NAS, host};
+use crate::Occasion::{Reading, Request, Restore};
 
 const TV: &str = "host-record=tv.lan,10.0.0.8";
 const LEASE: &str = "dhcp-host=00:00:5e:00:53:01,10.0.0.7,nas.lan";
-
-impl Cluster {
-    /// Releases all rows with a request id that begins with `kind`.
-    fn release_all(&mut self, kind: &str) {
-        let rows = self.hosts.hosts().chain(self.hosts.records());
-        let edits = Command::Edits(release(rows.map(|row| &**row)));
-        self.commit("admin:alice".parse().unwrap(), kind, &edits)
-            .unwrap();
-    }
-}
-
-fn repeated(plan: &Plan) -> Vec<(&str, bool)> {
-    let all = plan.repeated.iter();
-    all.map(|entry| (entry.name.as_str(), entry.is_adoptable))
-        .collect()
-}
 
 #[test]
 fn a_blank_machine_deletes_nothing_and_gets_each_name_back_with_its_entry() {
@@ -33,7 +18,7 @@ fn a_blank_machine_deletes_nothing_and_gets_each_name_back_with_its_entry() {
     cluster.follow("a", &all, Request);
     let followed = cluster.rows();
 
-    cluster.follow("a", TV, Replacement);
+    cluster.follow("a", TV, Restore);
     cluster.follow("a", &format!("{TV} {NAS}"), Reading);
     assert_eq!(
         cluster.rows(),
@@ -59,7 +44,7 @@ fn the_aliases_that_stay_behind_become_cnames_unless_they_are_short() {
         "host-record=nas.lan,files.lan,nas,10.0.0.7,fd00::7",
         Request,
     );
-    cluster.follow("a", "host-record=nas.lan,10.0.0.7,fd00::7", Replacement);
+    cluster.follow("a", "host-record=nas.lan,10.0.0.7,fd00::7", Restore);
     assert_eq!(
         cluster.rows(),
         [
@@ -73,120 +58,20 @@ fn the_aliases_that_stay_behind_become_cnames_unless_they_are_short() {
 }
 
 #[test]
-fn any_resolver_adopts_an_orphan_but_no_row_that_a_person_or_version_0_9_has_released() {
-    let earlier = format!("release-{:031}", 0);
-    for (kind, is_adopted) in [
-        (Origin::Orphaning.kind(), true),
-        (Origin::Migration.kind(), false),
-        (Origin::Following.kind(), false),
-        (earlier.as_str(), false),
-        ("cli", false),
-    ] {
-        let mut cluster = Cluster::default();
-        cluster.follow("a", NAS, Request);
-        cluster.release_all(kind);
-        let planned = cluster.follow("b", NAS, Reading);
-        assert_eq!(
-            cluster.rows() == ["nas.lan 10.0.0.7 resolver=b"],
-            is_adopted,
-            "{kind}"
-        );
-        assert_eq!(planned.repeated.is_empty(), is_adopted, "{kind}");
-    }
-}
-
-#[test]
-fn an_edit_by_a_person_ends_an_orphan() {
+fn a_comment_moves_no_name() {
     let mut cluster = Cluster::default();
-    cluster.follow("a", NAS, Request);
-    let memory = cluster.follow("a", "", Replacement).memory;
-    let update = HostEdit::Update {
-        id: cluster.hosts.hosts().next().unwrap().id,
-        patch: HostPatch {
-            tags: Some(Tags::new(vec![Tag::parse("mine").unwrap()]).unwrap()),
-            ..HostPatch::default()
-        },
-        expected: None,
-    };
-    cluster.by_user(vec![update]).unwrap();
-
-    let planned = plan_for(
-        &Owner::of_resolver("a"),
-        NAS,
-        &cluster.hosts,
-        Reading,
-        &memory,
-    );
-    assert_eq!(planned.edits, []);
-    assert_eq!(repeated(&planned), [("nas.lan", true)]);
+    let mut x = Resolver::new("x", NAS, &mut cluster);
+    cluster.edit("nas.lan", |row| {
+        row.comment = Some(hosts::Comment::parse("in the attic").unwrap())
+    });
+    x.run(&mut cluster);
+    assert_eq!(x.file(), NAS);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=x"]);
+    assert!(cluster.rows_named("nas.lan")[0].comment.is_some());
 }
 
 #[test]
-fn a_follower_remembers_an_orphan_for_longer_than_the_request_table() {
-    let owner = Owner::of_resolver("a");
-    let mut cluster = Cluster::default();
-    cluster.follow("a", NAS, Request);
-    cluster.follow("a", "", Replacement);
-    let memory = cluster.follow("a", "", Reading).memory;
-
-    // The same row at the same revision, with a request that shows no origin.
-    let mut forgetful = Cluster::default();
-    forgetful.follow("a", NAS, Request);
-    forgetful.release_all("cli");
-    let edits = |memory| {
-        plan_for(&owner, NAS, &forgetful.hosts, Reading, memory)
-            .edits
-            .len()
-    };
-    let empty = Memory::default();
-    assert_eq!(edits(&empty), 0);
-    assert_eq!(edits(&memory), 1);
-}
-
-#[test]
-fn each_request_adopts_all_equal_names_and_ends_their_warning() {
-    let mut cluster = Cluster::default();
-    cluster.follow("a", TV, Request);
-    let mut nas = host("nas.lan", "10.0.0.7");
-    nas.aliases = hosts::Aliases::new(vec!["store.lan".parse().unwrap()]).unwrap();
-    cluster.add(nas);
-    cluster.add(host("cam.lan", "10.0.0.6"));
-    cluster.add(host("pc.lan", "10.0.0.9"));
-    let options = format!(
-        "{TV} {NAS} host-record=cam.lan,10.0.0.6 host-record=pc.lan,10.0.0.5 host-record=store.lan,10.0.0.4"
-    );
-    for occasion in [Reading, Replacement, NoMemory] {
-        let planned = cluster.follow("a", &options, occasion);
-        assert_eq!(repeated(&planned), [("nas.lan", true), ("cam.lan", true)]);
-    }
-
-    assert_eq!(repeated(&cluster.follow("a", &options, Request)), []);
-    assert_eq!(
-        cluster.rows(),
-        [
-            "cam.lan 10.0.0.6 resolver=a",
-            "nas.lan 10.0.0.7 resolver=a",
-            "pc.lan 10.0.0.9",
-            "store.lan nas.lan.",
-            "tv.lan 10.0.0.8 resolver=a"
-        ]
-    );
-
-    // The rest of the divided row is no orphan.
-    let planned = cluster.follow("b", &format!("{NAS} cname=store.lan,nas.lan"), Reading);
-    assert_eq!(repeated(&planned), [("store.lan", true)]);
-}
-
-#[test]
-fn switching_following_on_in_the_settings_is_a_request() {
-    let mut cluster = Cluster::default();
-    cluster.add(host("nas.lan", "10.0.0.7"));
-    cluster.follow("a", NAS, NoMemory);
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=a"]);
-}
-
-#[test]
-fn a_row_with_another_writer_or_further_fields_stays_and_its_entry_is_reported() {
+fn an_equal_entry_stays_beside_another_writer_and_is_disabled_if_it_lacks_a_setting() {
     let tagged = |tag| HostFields {
         tags: Tags::new(vec![Tag::parse(tag).unwrap()]).unwrap(),
         ..host("nas.lan", "10.0.0.7")
@@ -195,24 +80,122 @@ fn a_row_with_another_writer_or_further_fields_stays_and_its_entry_is_reported()
         mac: Some("00:00:5e:00:53:01".parse().unwrap()),
         ..host("nas.lan", "10.0.0.7")
     };
-    for (row, is_reported) in [
-        (tagged("applied-by:git"), true),
-        (tagged("tsig:k8s.lan"), true),
-        (reserved, true),
-        (tagged("address-of-node:nas"), false),
-        (tagged("applied-by:resolver=b"), false),
+    for (row, file) in [
+        (tagged("applied-by:git"), NAS),
+        (tagged("tsig:k8s.lan"), NAS),
+        (tagged("address-of-node:nas"), NAS),
+        (tagged("applied-by:resolver=b"), NAS),
+        (reserved, ""),
     ] {
         let mut cluster = Cluster::default();
         cluster.add(row.clone());
-        let planned = cluster.follow("a", NAS, Request);
-        assert_eq!(planned.edits, [], "{row:?}");
         assert_eq!(
-            repeated(&planned) == [("nas.lan", false)],
-            is_reported,
+            Resolver::new("a", NAS, &mut cluster).file(),
+            file,
             "{row:?}"
         );
-        assert_eq!(planned.repeated.len(), usize::from(is_reported), "{row:?}");
+        assert_eq!(cluster.rows_named("nas.lan")[0].fields, row);
     }
+}
+
+#[test]
+fn a_name_that_is_typed_in_three_resolvers_ends_with_its_last_entry() {
+    let mut cluster = Cluster::default();
+    let mut all = ["x", "y", "z"].map(|name| Resolver::new(name, "", &mut cluster));
+    for resolver in &mut all {
+        resolver.save(NAS, &mut cluster);
+    }
+    for (deleted, rest) in [
+        &["nas.lan 10.0.0.7 resolver=y"][..],
+        &["nas.lan 10.0.0.7 resolver=z"],
+        &[],
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        all[deleted].save("", &mut cluster);
+        for resolver in &mut all {
+            resolver.run(&mut cluster);
+        }
+        assert_eq!(cluster.rows(), rest);
+    }
+}
+
+#[test]
+fn an_heir_whose_entry_went_while_it_was_off_ends_the_name() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.save(NAS, &mut cluster);
+    x.save("", &mut cluster);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7"]);
+    y.save("", &mut cluster);
+    assert_eq!(cluster.rows(), [""; 0]);
+}
+
+#[test]
+fn the_former_home_does_not_take_a_name_back_that_is_on_its_way_to_another_resolver() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.lines = vec!["host-record=nas.lan,10.0.0.17".to_owned()];
+    assert!(y.commit(&mut cluster).is_preparation);
+    assert_eq!(x.plan(&cluster).edits, []);
+    y.run(&mut cluster);
+    x.run(&mut cluster);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.17 resolver=y"]);
+}
+
+#[test]
+fn a_pasted_entry_counts_if_its_home_ends_the_name_before_the_tag_but_not_after_a_command() {
+    for is_cut in [true, false] {
+        let mut cluster = Cluster::default();
+        let mut x = Resolver::new("x", NAS, &mut cluster);
+        let mut y = Resolver::new("y", TV, &mut cluster);
+        y.lines.push(NAS.to_owned());
+        y.memory = y.plan(&cluster).memory;
+        if is_cut {
+            x.save("", &mut cluster);
+        } else {
+            cluster.delete("nas.lan");
+        }
+        y.run(&mut cluster);
+        assert_eq!(cluster.rows_named("nas.lan").len(), usize::from(is_cut));
+    }
+}
+
+#[test]
+fn the_home_gets_a_name_with_an_heir_as_soon_as_its_entry_is_gone() {
+    let mut cluster = Cluster::default();
+    let x = Resolver::new("x", NAS, &mut cluster);
+    Resolver::new("y", TV, &mut cluster).save(&format!("{TV} {NAS}"), &mut cluster);
+    for (rows, published) in [(vec![host("nas.lan", "10.0.0.7")], 0), (Vec::new(), 1)] {
+        let followed = FollowedEntries {
+            owner: x.owner.clone(),
+            rows: Some(rows),
+            edited: BTreeSet::new(),
+        };
+        let entries = ResolverEntries {
+            followed: Some(followed.into()),
+            ..ResolverEntries::default()
+        };
+        let view = cluster.hosts.for_resolver(None, &entries);
+        assert_eq!(view.stored_at(&"nas.lan".parse().unwrap()).len(), published);
+    }
+}
+
+#[test]
+fn a_deletion_in_vain_names_the_home() {
+    let mut cluster = Cluster::default();
+    Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", NAS, &mut cluster);
+    y.lines.clear();
+    let kept = y.plan(&cluster).kept.remove(0);
+    let home = kept.home_in(&cluster.hosts).unwrap().to_string();
+    assert_eq!(
+        (kept.name(), home.as_str()),
+        ("nas.lan", "the resolver on x")
+    );
 }
 
 #[test]
@@ -233,7 +216,6 @@ fn the_host_of_a_machine_keeps_out_another_address_but_not_the_other_family() {
             (rows, skipped),
             "{options}"
         );
-        assert_eq!(planned.repeated, []);
     }
 }
 
@@ -243,69 +225,17 @@ fn an_equal_cname_to_a_public_name_is_neither_adopted_nor_deleted() {
     cluster.add(HostFields::parse_record("blog.lan", "CNAME", "example.com").unwrap());
     let planned = cluster.follow("a", "cname=blog.lan,example.com", Request);
     assert!(
-        planned.edits.is_empty() && planned.repeated.is_empty(),
+        planned.edits.is_empty() && planned.outdated.entries.is_empty(),
         "{planned:?}"
     );
 }
 
 #[test]
-fn a_static_lease_that_a_migration_has_left_is_normal_and_keeps_its_cname() {
-    let lease = format!("{DHCP} {LEASE}");
-    for (kind, warnings) in [(Origin::Migration.kind(), 0), ("cli", 1)] {
-        let mut cluster = Cluster::default();
-        cluster.follow("a", &lease, Request);
-        cluster.release_all(kind);
-        assert_eq!(
-            cluster.follow("a", &lease, Reading).repeated.len(),
-            warnings,
-            "{kind}"
-        );
-    }
-
-    let mut cluster = Cluster::default();
-    cluster.follow("a", &format!("{lease} cname=files.lan,nas.lan"), Request);
-    cluster.release_all("cli");
-    let rows = cluster.rows();
-    assert_eq!(repeated(&cluster.follow("a", &lease, Request)), []);
-    assert_eq!(cluster.rows(), rows);
-}
-
-#[test]
-fn a_static_lease_that_returns_after_its_migration_is_reported() {
-    for was_followed in [true, false] {
-        let mut cluster = Cluster::default();
-        let mut resolver = Resolver::new("a", LEASE, &mut cluster);
-        cluster.release_all(Origin::Migration.kind());
-        assert_eq!(repeated(&resolver.run(&mut cluster)), []);
-        if was_followed {
-            resolver.save("", &mut cluster);
-        } else {
-            resolver = Resolver::new("a", "", &mut cluster);
-        }
-
-        let rows = cluster.rows();
-        let planned = resolver.save(LEASE, &mut cluster);
-        assert_eq!(repeated(&planned), [("nas.lan", true)], "{was_followed}");
-        assert_eq!(cluster.rows(), rows);
-    }
-}
-
-#[test]
-fn a_static_lease_is_reported_if_the_migration_of_another_resolver_has_taken_its_name() {
-    let lease = format!("{DHCP} {LEASE}");
-    let mut cluster = Cluster::default();
-    cluster.follow("a", &lease, Request);
-    cluster.follow("b", &lease, Request);
-    cluster.release_all(Origin::Migration.kind());
-    assert_eq!(cluster.follow("b", &lease, Reading).repeated.len(), 1);
-}
-
-#[test]
-fn an_orphaned_static_lease_returns_without_its_cname() {
+fn a_released_static_lease_returns_without_its_cname() {
     let lease = format!("{DHCP} {LEASE}");
     let mut cluster = Cluster::default();
     cluster.follow("a", &format!("{lease} cname=files.lan,nas.lan"), Request);
-    cluster.follow("a", "", Replacement);
+    cluster.follow("a", "", Restore);
     cluster.follow("a", &lease, Reading);
     let rows = cluster.rows();
     assert_eq!(rows[0], "files.lan nas.lan.");

@@ -1,16 +1,16 @@
-//! Seeded histories of three followers, with delays, crashes, cut files, lost quorum, blank machines and edits by a user.
+//! Seeded histories of three read-only followers, with delays, crashes, cut files, lost quorum, blank machines and edits by a user.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, RecordType, Revision};
+use hosts::{Data, Host, HostEdit, Owner, Projection, RecordName, Revision};
 use test_support::SeededRng;
 
 use super::{Cluster, DHCP, entries, host, plan_for};
 use crate::targets::is_cname_of;
-use crate::{Effect, Memory, Occasion, Plan, release};
+use crate::{Effect, Memory, Occasion, Plan, keys, release};
 
 #[test]
-fn the_writes_end_change_no_other_writer_and_revive_no_deleted_name() {
+fn the_writes_end_and_each_entry_is_followed_or_reported() {
     let first = test_support::seed();
     let mut commits = 0;
     for seed in (0..test_support::size(150, 20_000)).map(|run| first.wrapping_add(run as u64)) {
@@ -30,8 +30,6 @@ struct Home {
     cluster: Cluster,
     has_quorum: bool,
     nodes: Vec<Node>,
-    /// What the user has deleted, and no writer but a follower could have added since.
-    deleted: BTreeSet<(RecordName, Data)>,
     commits: usize,
 }
 
@@ -52,7 +50,7 @@ impl Home {
             owner: Owner::of_resolver(name),
             lines: Vec::new(),
             known: Projection::new(),
-            occasion: Occasion::NoMemory,
+            occasion: Occasion::Restore,
             memory: Memory::default(),
             sent: None,
         };
@@ -62,7 +60,6 @@ impl Home {
             cluster: Cluster::default(),
             has_quorum: true,
             nodes: ["a", "b", "c"].map(node).into(),
-            deleted: BTreeSet::new(),
             commits: 0,
         };
         let lines: Vec<_> = (0..4).map(|_| any_line(&mut home.rng)).collect();
@@ -109,7 +106,7 @@ impl Home {
         let node = &mut self.nodes[index];
         node.lines.clear();
         node.sent = None;
-        node.occasion = Occasion::Replacement;
+        node.occasion = Occasion::Restore;
     }
 
     fn edit_by_user(&mut self) {
@@ -119,19 +116,11 @@ impl Home {
         match self.rng.below(3) {
             0 => {
                 let row = host(&name, &any_address(&mut self.rng));
-                if self
-                    .cluster
-                    .by_user(vec![HostEdit::Add(row.clone())])
-                    .is_ok()
-                {
-                    self.deleted.remove(&(row.name(), row.data));
-                }
+                // The leader rejects it for a followed name.
+                _ = self.cluster.by_user(vec![HostEdit::Add(row)]);
             }
             1 => self.cluster.by_user(release(&rows)).unwrap(),
-            _ => {
-                self.cluster.delete(&name);
-                self.deleted.extend(rows.iter().flat_map(pairs));
-            }
+            _ => self.cluster.delete(&name),
         }
     }
 
@@ -144,19 +133,13 @@ impl Home {
             node.known = self.cluster.hosts.clone();
         }
         let options = format!("{DHCP} {options}");
-        let mut planned = plan_for(
+        let planned = plan_for(
             &node.owner,
             &options,
             &node.known,
             node.occasion,
             &node.memory,
         );
-        if cut_at.is_some() {
-            planned
-                .memory
-                .declined
-                .extend(node.memory.declined.iter().cloned());
-        }
         if cut_at.is_none() || planned.effect == Effect::Adds {
             node.sent = Some((planned, node.known.revision()));
         }
@@ -175,44 +158,30 @@ impl Home {
             result.is_ok() || since != before.revision(),
             "seed {seed}: a current plan is rejected: {result:?}"
         );
-        if result.is_ok() && !crashes && !planned.is_preparation {
-            node.occasion = Occasion::Reading;
+        if result.is_ok() && !crashes {
+            if !planned.is_preparation {
+                node.occasion = Occasion::Reading;
+            }
             node.memory = planned.memory;
         }
 
         let after = &self.cluster.hosts;
         self.commits += usize::from(after.revision() != before.revision());
-        assert_eq!(
-            of_others(&before, &node.owner),
-            of_others(after, &node.owner),
-            "seed {seed}: a row of another writer has changed"
-        );
-        for row in rows(after).filter(|row| row.is_owned_by(&node.owner)) {
-            for pair in pairs(row) {
-                // A resolver that has the name may give it any address.
-                let stored = before.stored_at(&pair.0);
-                let had_name = stored
-                    .iter()
-                    .any(|old| old.is_owned_by(&node.owner) || before.is_orphan(old));
-                let was_deleted = self.deleted.remove(&pair);
-                assert!(
-                    had_name || !was_deleted,
-                    "seed {seed}: {pair:?} has returned"
-                );
-            }
-        }
     }
 
     fn come_to_rest(&mut self) {
         self.has_quorum = true;
         for _ in 0..PASSES_MAX {
-            let before = self.cluster.hosts.revision();
+            let mut has_work = false;
             for index in 0..3 {
                 self.nodes[index].known = self.cluster.hosts.clone();
                 self.send(index, None);
+                let Node { sent, memory, .. } = &self.nodes[index];
+                let (planned, _) = sent.as_ref().unwrap();
+                has_work |= !planned.edits.is_empty() || planned.memory != *memory;
                 self.deliver(index, false);
             }
-            if self.cluster.hosts.revision() == before {
+            if !has_work {
                 return self.check_result();
             }
         }
@@ -239,7 +208,9 @@ impl Home {
             }
             let mut wanted = BTreeSet::new();
             for entry in &entries.rows {
-                let is_reported = planned.skipped.iter().any(|one| one.place == entry.place);
+                let reading = planned.memory.reading.as_ref().unwrap();
+                let is_reported = planned.skipped.iter().any(|one| one.place == entry.place)
+                    || keys(&entry.fields).all(|key| reading.outdated().contains(&key));
                 for set in entry.fields.record_sets() {
                     let pair = (set.name, entry.fields.data.clone());
                     let is_cname = rows(hosts)
@@ -247,17 +218,6 @@ impl Home {
                     assert!(
                         is_reported || is_cname || stored.contains(&pair),
                         "seed {seed}: {pair:?} is lost"
-                    );
-                    let is_dead = rows(hosts)
-                        .any(|row| row.applied_by().is_none() && pairs(row).contains(&pair));
-                    let is_named =
-                        is_reported || planned.repeated.iter().any(|one| one.place == entry.place);
-                    assert!(
-                        is_named
-                            || !is_dead
-                            || entry.fields.mac.is_some()
-                            || entry.fields.data.kind() == RecordType::CNAME,
-                        "seed {seed}: {pair:?} is dead in silence"
                     );
                     wanted.insert(pair);
                 }
@@ -311,16 +271,11 @@ fn rows(hosts: &Projection) -> impl Iterator<Item = &Host> {
     hosts.hosts().chain(hosts.records()).map(|row| &**row)
 }
 
-fn of_others<'a>(hosts: &'a Projection, owner: &Owner) -> BTreeMap<HostId, &'a Host> {
-    let others = rows(hosts).filter(|row| !row.is_owned_by(owner) && !hosts.is_orphan(row));
-    others.map(|row| (row.id, row)).collect()
-}
-
 fn pairs(row: &Host) -> Vec<(RecordName, Data)> {
     let sets = row.record_sets();
     sets.map(|set| (set.name, row.data.clone())).collect()
 }
 
-/// An orphan is released and split, a name passes to its next writer, a CNAME follows its target, and the last pass
-/// writes nothing.
-const PASSES_MAX: usize = 8;
+/// A row is released and split, a name passes to its next writer, a CNAME follows its target, tags are set, and the last
+/// pass writes nothing.
+const PASSES_MAX: usize = 12;

@@ -1,96 +1,13 @@
-//! Resolvers with consent: the last edit of a name counts, and the entries that it replaces are disabled.
-
-use std::collections::BTreeSet;
+//! The last edit of a name counts, and the entries that it replaces are disabled.
 
 use findings::faults::following::SkipReason;
 use hosts::failover::Site;
 use hosts::trust::{Router, RouterKind, Setting, SettingChange, TrustCommand};
 use hosts::{Aliases, Command, Host, HostEdit, HostFields, Mac, Owner, Tag, Tags, Timestamp};
 
-use super::{Cluster, DHCP, entries, host, skipped};
-use crate::{Consent, Follower, Memory, Obstacles, Occasion, Plan, Transient, plan, release};
-
-/// A followed dnsmasq with its node and its job.
-pub(super) struct Resolver {
-    pub(super) owner: Owner,
-    pub(super) lines: Vec<String>,
-    consent: Consent,
-    occasion: Occasion,
-    memory: Memory,
-}
-
-impl Resolver {
-    /// A resolver with consent after its first reading. `options` are separated by spaces.
-    pub(super) fn new(name: &str, options: &str, cluster: &mut Cluster) -> Self {
-        Self::with(Consent::Given(Obstacles::default()), name, options, cluster)
-    }
-
-    fn with(consent: Consent, name: &str, options: &str, cluster: &mut Cluster) -> Self {
-        let mut resolver = Self {
-            owner: Owner::of_resolver(name),
-            lines: Vec::new(),
-            consent,
-            occasion: Occasion::NoMemory,
-            memory: Memory::default(),
-        };
-        resolver.save(options, cluster);
-        resolver
-    }
-
-    /// Replaces its file.
-    pub(super) fn save(&mut self, options: &str, cluster: &mut Cluster) -> Plan {
-        self.lines = options.split_whitespace().map(str::to_owned).collect();
-        self.run(cluster)
-    }
-
-    /// Runs the follower and the job until both rest, and returns the last plan.
-    pub(super) fn run(&mut self, cluster: &mut Cluster) -> Plan {
-        for _ in 0..10 {
-            let planned = self.plan(cluster);
-            let revision = cluster.hosts.revision();
-            cluster
-                .by_follower(&self.owner, &planned, revision)
-                .unwrap();
-            if planned.is_preparation {
-                continue;
-            }
-            let has_learned = self.memory != planned.memory;
-            self.memory = planned.memory.clone();
-            self.occasion = Occasion::Reading;
-            if planned.outdated.is_ready && !planned.outdated.keys.is_empty() {
-                self.disable(&planned.outdated.keys);
-            } else if planned.edits.is_empty() && !has_learned {
-                return planned;
-            }
-        }
-        panic!("the plans do not end: {:?}", self.lines);
-    }
-
-    fn plan(&self, cluster: &Cluster) -> Plan {
-        let follower = Follower {
-            owner: &self.owner,
-            site: None,
-            consent: &self.consent,
-            occasion: self.occasion,
-            is_settled: true,
-            memory: &self.memory,
-            lost_at_boot: &Transient::new(),
-            node_addresses: &[],
-        };
-        let options = format!("{DHCP} {}", self.lines.join(" "));
-        plan(&entries(&options), &cluster.hosts, follower)
-    }
-
-    fn disable(&mut self, keys: &BTreeSet<String>) {
-        let names = BTreeSet::from_iter(keys.iter().filter_map(|key| key.split(' ').next()));
-        let has_name = |line: &str| line.split(['=', ',', '/']).any(|word| names.contains(word));
-        self.lines.retain(|line| !has_name(line));
-    }
-
-    fn file(&self) -> String {
-        self.lines.join(" ")
-    }
-}
+use super::resolver::Resolver;
+use super::{Cluster, host, skipped};
+use crate::{Obstacles, Occasion, release};
 
 impl Cluster {
     pub(super) fn rows_named(&self, name: &str) -> Vec<Host> {
@@ -126,7 +43,7 @@ impl Cluster {
             .unwrap();
     }
 
-    fn forget_history(&mut self) {
+    pub(super) fn forget_history(&mut self) {
         let rows = self.hosts.hosts().chain(self.hosts.records());
         let rows = Vec::from_iter(rows.map(|row| row.fields.clone()));
         let revision = self.hosts.revision();
@@ -162,15 +79,15 @@ fn a_backup_of_the_files_and_the_memory_deletes_no_later_name() {
 }
 
 #[test]
-fn only_rows_with_consent_and_without_an_obstacle_are_movable() {
+fn only_rows_without_an_obstacle_are_movable() {
     let mut cluster = Cluster::default();
-    Resolver::with(Consent::Missing, "y", RADIO, &mut cluster);
+    Resolver::with(Obstacles::read_only(), "y", RADIO, &mut cluster);
     let obstacles = Obstacles {
         by_key: [("*.apps.lan A 10.0.0.9".into(), "it is read-only".into())].into(),
         ..Obstacles::default()
     };
     let options = format!("{NAS} address=/apps.lan/10.0.0.9");
-    let mut x = Resolver::with(Consent::Given(obstacles), "x", &options, &mut cluster);
+    let mut x = Resolver::with(obstacles, "x", &options, &mut cluster);
 
     let is_movable = |cluster: &Cluster, name| cluster.rows_named(name)[0].is_movable();
     let names = ["nas.lan", "apps.lan", "*.apps.lan", "radio.lan"];
@@ -180,25 +97,22 @@ fn only_rows_with_consent_and_without_an_obstacle_are_movable() {
     assert_eq!(fixed.place, "/etc/dnsmasq.conf");
     assert_eq!(fixed.names, ["*.apps.lan", "apps.lan"]);
 
-    x.consent = Consent::Missing;
+    x.obstacles = Obstacles::read_only();
     x.run(&mut cluster);
     assert!(!is_movable(&cluster, "nas.lan"));
 }
 
 #[test]
-fn an_edit_in_the_cluster_disables_the_entries_of_all_resolvers_whatever_their_address() {
+fn an_edit_in_the_cluster_disables_the_entries_of_all_resolvers() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", &format!("{NAS} {FILES} {RADIO}"), &mut cluster);
     let mut equal = Resolver::new("y", NAS, &mut cluster);
-    let mut other = Resolver::new("z", "host-record=nas.lan,10.0.0.70", &mut cluster);
-    let conflict = other.run(&mut cluster);
-    assert_eq!(skipped(&conflict), [("nas.lan", &SkipReason::Conflict)]);
 
     cluster.set_address("nas.lan", "10.0.0.17");
-    for resolver in [&mut x, &mut equal, &mut other] {
+    for resolver in [&mut x, &mut equal] {
         assert_eq!(resolver.run(&mut cluster).skipped, []);
     }
-    assert_eq!([x.file(), equal.file(), other.file()], [RADIO, "", ""]);
+    assert_eq!([x.file(), equal.file()], [RADIO, ""]);
     let expected = [
         "nas.lan files.lan 10.0.0.17",
         "radio.lan 10.0.0.6 resolver=x",
@@ -210,16 +124,18 @@ fn an_edit_in_the_cluster_disables_the_entries_of_all_resolvers_whatever_their_a
 fn the_other_names_of_a_line_reach_the_cluster_before_it_is_disabled() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", "address=/apps.lan/b.lan/10.0.0.9", &mut cluster);
-    cluster.edit("apps.lan", |_| {});
+    cluster.set_address("apps.lan", "10.0.0.19");
     assert!(!x.plan(&cluster).outdated.is_ready);
 
     x.run(&mut cluster);
     assert_eq!(x.file(), "");
-    let expected = ["*.apps.lan", "*.b.lan", "apps.lan", "b.lan"];
-    assert_eq!(
-        cluster.rows(),
-        expected.map(|name| format!("{name} 10.0.0.9"))
-    );
+    let expected = [
+        "*.apps.lan 10.0.0.9",
+        "*.b.lan 10.0.0.9",
+        "apps.lan 10.0.0.19",
+        "b.lan 10.0.0.9",
+    ];
+    assert_eq!(cluster.rows(), expected);
 }
 
 #[test]
@@ -227,14 +143,11 @@ fn an_entry_with_an_obstacle_is_reported_and_not_listed_for_the_job() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
     cluster.delete("nas.lan");
-    x.consent = Consent::Given(Obstacles {
-        of_all: Some("it is read-only".into()),
-        ..Obstacles::default()
-    });
+    x.obstacles = Obstacles::read_only();
     let outdated = x.run(&mut cluster).outdated;
     assert_eq!(
         outdated.entries[0].obstacle.as_deref(),
-        Some("it is read-only")
+        Some("it is followed read-only")
     );
     assert!(outdated.keys.is_empty() && cluster.rows().is_empty());
 }
@@ -261,17 +174,14 @@ fn a_typed_entry_takes_its_name_from_the_cluster_and_from_another_resolver() {
 }
 
 #[test]
-fn a_request_does_not_turn_a_typed_entry_into_a_conflict() {
+fn a_request_takes_a_typed_entry_and_deletes_nothing() {
     let mut cluster = Cluster::default();
     cluster.add(host("nas.lan", "10.0.0.7"));
-    cluster.add(host("tv.lan", "10.0.0.8"));
-    let in_conflict = "host-record=tv.lan,10.0.0.18";
-    let mut x = Resolver::new("x", in_conflict, &mut cluster);
+    let mut x = Resolver::new("x", RADIO, &mut cluster);
 
     x.occasion = Occasion::Request;
-    let typed = format!("{in_conflict} host-record=nas.lan,10.0.0.17");
-    x.save(&typed, &mut cluster);
-    let expected = ["nas.lan 10.0.0.17 resolver=x", "tv.lan 10.0.0.8"];
+    x.save("host-record=nas.lan,10.0.0.17", &mut cluster);
+    let expected = ["nas.lan 10.0.0.17 resolver=x", "radio.lan 10.0.0.6"];
     assert_eq!(cluster.rows(), expected);
 }
 
@@ -376,7 +286,7 @@ fn a_deployed_old_file_brings_only_its_new_lines_also_without_the_history() {
             cluster.forget_history();
         }
 
-        x.save(&format!("{old} {FILES} {RADIO}"), &mut cluster);
+        x.deploy(&format!("{old} {FILES} {RADIO}"), &mut cluster);
         assert_eq!(x.file(), RADIO);
         let expected = [
             "files.lan nas.lan.",
@@ -385,67 +295,6 @@ fn a_deployed_old_file_brings_only_its_new_lines_also_without_the_history() {
         ];
         assert_eq!(cluster.rows(), expected);
     }
-}
-
-#[test]
-fn a_deleted_cname_is_an_old_copy_also_beside_a_new_address_of_its_host() {
-    let mut cluster = Cluster::default();
-    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
-    cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
-    x.run(&mut cluster);
-    x.save(
-        &format!("host-record=nas.lan,10.0.0.17 {FILES}"),
-        &mut cluster,
-    );
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.17"]);
-
-    // A host that was deleted as a whole may return with its CNAME.
-    x.save(&format!("{RADIO} cname=music.lan,radio.lan"), &mut cluster);
-    cluster.delete("radio.lan");
-    x.run(&mut cluster);
-    x.save(
-        "host-record=radio.lan,10.0.0.16 cname=music.lan,radio.lan",
-        &mut cluster,
-    );
-    assert_eq!(
-        cluster.rows()[1],
-        "radio.lan music.lan 10.0.0.16 resolver=x"
-    );
-}
-
-#[test]
-fn a_cname_is_an_old_copy_also_if_its_alias_has_become_a_host_before_its_end() {
-    let mut cluster = Cluster::default();
-    cluster.add(host("tv.lan", "10.0.0.8"));
-    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
-    x.occasion = Occasion::Replacement;
-    x.save("", &mut cluster);
-    let mut y = Resolver::new("y", "", &mut cluster);
-    y.save("cname=files.lan,tv.lan", &mut cluster);
-    y.save("", &mut cluster);
-
-    let mut z = Resolver::new("z", "", &mut cluster);
-    z.save(FILES, &mut cluster);
-    assert_eq!(z.file(), "");
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7", "tv.lan 10.0.0.8"]);
-}
-
-#[test]
-fn a_host_stays_with_its_resolver_if_its_cname_becomes_an_old_copy() {
-    let mut cluster = Cluster::default();
-    cluster.add(host("nas.lan", "10.0.0.7"));
-    let mut x = Resolver::new("x", FILES, &mut cluster);
-    cluster.delete("files.lan");
-    x.save(&format!("{RADIO} cname=files.lan,radio.lan"), &mut cluster);
-    let planned = x.save(&format!("{RADIO} {FILES}"), &mut cluster);
-
-    assert_eq!((x.file().as_str(), planned.repeated.len()), (RADIO, 0));
-    let expected = [
-        "files.lan radio.lan.",
-        "nas.lan 10.0.0.7",
-        "radio.lan 10.0.0.6 resolver=x",
-    ];
-    assert_eq!(cluster.rows(), expected);
 }
 
 #[test]
@@ -460,7 +309,8 @@ fn a_cname_stays_if_the_job_disables_its_host_first() {
     // A replacement gets the first file, and reads it again while only the host is disabled.
     let mut y = Resolver::new("y", "", &mut cluster);
     y.lines = vec![NAS.to_owned(), FILES.to_owned()];
-    y.memory = y.plan(&cluster).memory;
+    y.occasion = Occasion::Restore;
+    y.commit(&mut cluster);
     y.save(FILES, &mut cluster);
     assert_eq!(y.file(), "");
     assert_eq!(cluster.rows(), ["files.lan nas.lan.", "nas.lan 10.0.0.37"]);
@@ -495,101 +345,139 @@ fn an_alias_that_cannot_be_a_cname_keeps_no_other_one_from_its_host() {
 }
 
 #[test]
-fn without_consent_a_removed_cname_stays_out_beside_another_address_of_its_host() {
+fn a_deployment_revives_no_deleted_cname_beside_a_new_address_of_its_host() {
     let mut cluster = Cluster::default();
-    let options = format!("{NAS} {FILES}");
-    let mut x = Resolver::with(Consent::Missing, "x", &options, &mut cluster);
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
     cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
     x.run(&mut cluster);
-
-    let planned = x.save(
+    x.deploy(
         &format!("host-record=nas.lan,10.0.0.17 {FILES}"),
         &mut cluster,
     );
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7"], "{planned:?}");
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.17"]);
 }
 
 #[test]
-fn an_old_copy_in_place_of_a_typed_entry_deletes_no_name() {
+fn only_a_new_entry_is_named_when_it_is_disabled() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
     cluster.set_address("nas.lan", "10.0.0.17");
+    assert_eq!(x.plan(&cluster).outdated.returned, []);
     x.run(&mut cluster);
-    x.save("host-record=nas.lan,10.0.0.27", &mut cluster);
-    x.save(NAS, &mut cluster);
+
+    x.marks.clear();
+    x.lines = vec![NAS.to_owned()];
     assert_eq!(
-        (x.file(), cluster.rows()),
-        (String::new(), vec!["nas.lan 10.0.0.27".into()])
+        x.plan(&cluster).outdated.returned[0].place,
+        "/etc/dnsmasq.conf:2"
     );
 }
 
 #[test]
-fn a_deletion_at_the_home_disables_the_copy_of_a_sync_and_the_home_may_take_it_back() {
-    let mut cluster = Cluster::default();
-    let mut x = Resolver::new("x", NAS, &mut cluster);
-    let mut replica = Resolver::new("y", "", &mut cluster);
-    replica.save(NAS, &mut cluster);
-    x.save("", &mut cluster);
-    replica.run(&mut cluster);
-    assert!(replica.lines.is_empty() && cluster.rows().is_empty());
+fn an_entry_that_waits_for_another_writer_counts_after_it_but_not_after_a_later_edit() {
+    for (later, expected) in [
+        (None, "nas.lan 10.0.0.7 resolver=x"),
+        (Some("10.0.0.8"), "nas.lan 10.0.0.8"),
+    ] {
+        let mut cluster = Cluster::default();
+        cluster.add(HostFields {
+            tags: Tags::new(vec![Tag::parse("applied-by:git").unwrap()]).unwrap(),
+            ..host("nas.lan", "10.0.0.70")
+        });
+        let mut x = Resolver::new("x", "", &mut cluster);
+        x.save(NAS, &mut cluster);
+        cluster.delete("nas.lan");
+        if let Some(address) = later {
+            cluster.add(host("nas.lan", address));
+        }
+        x.run(&mut cluster);
+        assert_eq!(cluster.rows(), [expected]);
+    }
+}
 
+#[test]
+fn after_an_upgrade_a_conflict_is_disabled_a_new_entry_counts_and_an_old_comment_is_a_mark() {
+    for (has_comment, cam) in [
+        (true, "cam.lan 10.0.0.5 resolver=x"),
+        (false, "cam.lan 10.0.0.50"),
+    ] {
+        let mut cluster = Cluster::default();
+        cluster.add(host("cam.lan", "10.0.0.50"));
+        cluster.add(host("nas.lan", "10.0.0.70"));
+        cluster.add(host("radio.lan", "10.0.0.60"));
+        let mut x = Resolver::new("x", "", &mut cluster);
+        let stored = r#"{"declined":[],"sightings":{
+            "since":{"nas.lan A 10.0.0.7":1},"outdated":[],"given_up":{"cam.lan A 10.0.0.5":2}}}"#;
+        x.memory = serde_json::from_str(stored).unwrap();
+        let line = "host-record=cam.lan,10.0.0.5";
+        x.old_marks.extend(has_comment.then(|| line.to_owned()));
+        x.lines = [NAS, RADIO, line].map(str::to_owned).into();
+        assert_eq!(
+            x.plan(&cluster).outdated.returned[0].set.name.to_string(),
+            "nas.lan"
+        );
+
+        x.run(&mut cluster);
+        assert_eq!(
+            cluster.rows(),
+            [cam, "nas.lan 10.0.0.70", "radio.lan 10.0.0.6 resolver=x"]
+        );
+    }
+}
+
+#[test]
+fn an_old_entry_adds_the_other_address_family_unless_that_was_deleted() {
+    let both = "host-record=nas.lan,10.0.0.7,fd00::7";
+    let mut cluster = Cluster::default();
+    Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", both, &mut cluster);
+    let expected = ["nas.lan 10.0.0.7 resolver=y", "nas.lan fd00::7 resolver=y"];
+    assert_eq!(cluster.rows(), expected);
+
+    y.save(NAS, &mut cluster);
+    assert_eq!(Resolver::new("z", both, &mut cluster).file(), "");
+    assert_eq!(cluster.rows(), expected[..1]);
+}
+
+#[test]
+fn the_static_leases_of_a_dhcp_server_that_is_switched_on_are_old() {
+    let lease = |last| format!("dhcp-host=00:00:5e:00:53:01,10.0.0.{last},tv");
+    let mut cluster = Cluster::default();
+    Resolver::new("x", &lease(30), &mut cluster);
+    let expected = cluster.rows();
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.memory.reading.as_mut().unwrap().lacks_dhcp = true;
+    y.save(&lease(20), &mut cluster);
+    assert_eq!((y.file(), cluster.rows()), (String::new(), expected));
+}
+
+#[test]
+fn a_cname_that_was_typed_in_two_resolvers_outlasts_its_first_entry() {
+    let mut cluster = Cluster::default();
+    let [mut x, mut y] = ["x", "y"].map(|name| Resolver::new(name, "", &mut cluster));
+    for resolver in [&mut x, &mut y] {
+        resolver.save(&format!("{NAS} {FILES}"), &mut cluster);
+    }
     x.save(NAS, &mut cluster);
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=x"]);
+    y.run(&mut cluster);
+    assert_eq!(cluster.rows()[0], "files.lan 10.0.0.7 resolver=y");
 }
 
 #[test]
-fn a_typed_entry_adopts_an_equal_row_unless_it_was_disabled_before() {
+fn each_of_two_read_only_resolvers_changes_their_name() {
     let mut cluster = Cluster::default();
-    cluster.add(host("radio.lan", "10.0.0.6"));
-    let tv = "host-record=tv.lan,10.0.0.8";
-    let mut x = Resolver::new("x", &format!("{NAS} {tv}"), &mut cluster);
-    cluster.edit("nas.lan", |_| {});
-    // A migration releases its rows, and then disables their entries itself.
-    let releases = Command::Edits(release(&cluster.rows_named("tv.lan")));
-    let root = "admin:root".parse().unwrap();
-    cluster.commit(root, "migrate", &releases).unwrap();
-    x.run(&mut cluster);
-    assert_eq!(x.file(), tv);
-    x.save("", &mut cluster);
-    cluster.forget_history();
-
-    let all = format!("{NAS} {tv} {RADIO}");
-    assert_eq!(x.save(&all, &mut cluster).repeated.len(), 2);
-    assert_eq!(x.file(), all);
-    x.save("", &mut cluster);
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7", "tv.lan 10.0.0.8"]);
-
-    // `dns follow` is the way back.
-    x.save(NAS, &mut cluster);
-    x.occasion = Occasion::Request;
-    x.run(&mut cluster);
-    x.save("", &mut cluster);
-    assert_eq!(cluster.rows(), ["tv.lan 10.0.0.8"]);
-}
-
-#[test]
-fn without_consent_a_restored_file_revives_nothing_but_an_entry_can_move_between_files() {
-    let mut cluster = Cluster::default();
-    let both = format!("{NAS} {RADIO}");
-    let mut x = Resolver::with(Consent::Missing, "x", &both, &mut cluster);
-    let mut blank = Resolver::with(Consent::Missing, "y", "", &mut cluster);
-    x.save(RADIO, &mut cluster);
-    let planned = blank.save(NAS, &mut cluster);
-    assert_eq!(skipped(&planned), [("nas.lan", &SkipReason::Removed)]);
-
-    x.save("", &mut cluster);
-    blank.save(&both, &mut cluster);
-    assert_eq!(cluster.rows(), ["radio.lan 10.0.0.6 resolver=y"]);
-}
-
-#[test]
-fn an_upgrade_finds_no_typed_entry() {
-    let mut cluster = Cluster::default();
-    cluster.add(host("nas.lan", "10.0.0.70"));
-    let mut x = Resolver::new("x", "", &mut cluster);
-    x.memory = Memory::default();
-    let planned = x.save(NAS, &mut cluster);
-    assert_eq!(skipped(&planned), [("nas.lan", &SkipReason::Conflict)]);
+    let read_only = |name| Resolver::with(Obstacles::read_only(), name, NAS, &mut cluster);
+    let mut both = ["x", "y"].map(read_only);
+    for (first, address) in [(0, "10.0.0.8"), (1, "10.0.0.9")] {
+        let entry = format!("host-record=nas.lan,{address}");
+        both[first].save(&entry, &mut cluster);
+        assert_eq!(both[1 - first].run(&mut cluster).outdated.entries.len(), 1);
+        assert_eq!(
+            both[1 - first].save(&entry, &mut cluster).outdated.entries,
+            []
+        );
+        assert_eq!(cluster.rows_named("nas.lan")[0].data.to_string(), address);
+    }
 }
 
 const NAS: &str = "host-record=nas.lan,10.0.0.7";

@@ -1,23 +1,76 @@
-//! Seeded edits in two resolvers with consent and in the cluster, against a plain map of the last edits.
+//! Seeded edits in resolvers and in the cluster, against a plain map of the last edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::{Host, RecordSet, RecordType};
 use test_support::SeededRng;
 
+use super::Cluster;
 use super::histories::{any_line, any_name};
-use super::last_edit::Resolver;
-use super::{Cluster, host};
+use super::resolver::Resolver;
+use super::stories::Home;
 use crate::release;
 
+/// The file of x is deployed from a source, and that of y is edited by hand. Four addresses recur.
 #[test]
-fn the_cluster_and_all_running_resolvers_have_the_last_edit_of_each_name() {
+fn each_resolver_answers_what_a_person_has_last_entered() {
     let first = test_support::seed();
-    for seed in (0..test_support::size(60, 5_000)).map(|run| first.wrapping_add(run as u64)) {
-        let mut home = Home::new(seed);
-        for number in 1..=40 {
-            home.step(&format!("10.0.0.{number}"));
-            home.come_to_rest();
+    for seed in (0..test_support::size(40, 5_000)).map(|run| first.wrapping_add(run as u64)) {
+        let rng = &mut SeededRng::new(seed, "last edit");
+        let mut home = Home::new("file file");
+        let mut source = Names::from([("nas", 8), ("tv", 7)]);
+        let mut wanted = source.clone();
+        // Where a person has entered the present address.
+        let mut homes = BTreeMap::from(["nas", "tv"].map(|name| (name, BTreeSet::from(["x"]))));
+        let mut steps = Vec::new();
+        for _ in 0..30 {
+            let name = NAMES[rng.below(3)];
+            let address = [None, Some(7), Some(8), Some(18), Some(28)][rng.below(5)];
+            let who = ["cmd", "x", "y", "deploy"][rng.below(4)];
+            let before = match who {
+                "cmd" => wanted.get(name).copied(),
+                "x" => source.get(name).copied(),
+                "y" => home.entry(1, name),
+                _ => address,
+            };
+            let places = homes.entry(name).or_default();
+            if address.is_none() && who.len() == 1 && *places != BTreeSet::from([who]) {
+                places.remove(who);
+            } else if address != before {
+                places.retain(|place| *place != "cmd" && address == wanted.get(name).copied());
+                places.insert(who);
+                set(&mut wanted, name, address);
+            }
+
+            let word = |name: &str, address: Option<u8>| {
+                format!(
+                    "{name}={}",
+                    address.map(|it| it.to_string()).unwrap_or_default()
+                )
+            };
+            if who == "x" {
+                set(&mut source, name, address);
+            }
+            if who == "x" || who == "deploy" {
+                let words = source
+                    .iter()
+                    .map(|(name, address)| word(name, Some(*address)));
+                steps.push(format!("x put {}", Vec::from_iter(words).join(" ")));
+                for (name, address) in &source {
+                    if homes[name] == BTreeSet::from(["cmd"]) && wanted.get(name) == Some(address) {
+                        homes.insert(name, BTreeSet::from(["x"]));
+                    }
+                }
+            } else if address != before {
+                steps.push(format!("{who} {}", word(name, address)));
+            } else {
+                continue;
+            }
+            home.act(steps.last().unwrap());
+            for name in NAMES {
+                let is_right = home.answers(name, wanted.get(name).copied());
+                assert!(is_right, "seed {seed}: {name} after {}", steps.join("; "));
+            }
         }
     }
 }
@@ -78,186 +131,12 @@ impl Cluster {
     }
 }
 
-/// The address of each name.
-type Names = BTreeMap<String, String>;
+/// The last part of the address of each name.
+type Names = BTreeMap<&'static str, u8>;
 
-struct Home {
-    seed: u64,
-    rng: SeededRng,
-    cluster: Cluster,
-    machines: [Machine; 2],
-    expected: Names,
-    /// The machine that has ended an address of a name; `None` for a person.
-    ended_by: BTreeMap<(String, String), Option<usize>>,
-    steps: Vec<String>,
+fn set(names: &mut Names, name: &'static str, address: Option<u8>) {
+    names.remove(name);
+    names.extend(address.map(|address| (name, address)));
 }
 
-struct Machine {
-    resolver: Resolver,
-    is_on: bool,
-    backups: Vec<Vec<String>>,
-}
-
-impl Home {
-    fn new(seed: u64) -> Self {
-        let mut cluster = Cluster::default();
-        let machines = NODES.map(|name| Machine {
-            resolver: Resolver::new(name, "", &mut cluster),
-            is_on: true,
-            backups: Vec::new(),
-        });
-        Self {
-            seed,
-            rng: SeededRng::new(seed, "last edit"),
-            cluster,
-            machines,
-            expected: Names::new(),
-            ended_by: BTreeMap::new(),
-            steps: Vec::new(),
-        }
-    }
-
-    fn step(&mut self, fresh: &str) {
-        let name = format!("n{}.lan", self.rng.below(3));
-        let here = self.rng.below(2);
-        let act = ACTS[self.rng.below(ACTS.len())];
-        self.steps.push(format!("{act} {name} {}", NODES[here]));
-        let is_on = self.machines[here].is_on;
-        let is_home = self.home_of(&name) == Some(here);
-        match act {
-            "web" => {
-                if self.expected.contains_key(&name) {
-                    self.cluster.set_address(&name, fresh);
-                } else {
-                    self.cluster.add(host(&name, fresh));
-                }
-                self.expect(&name, Some(fresh), None);
-            }
-            "web-delete" => {
-                self.cluster.delete(&name);
-                self.expect(&name, None, None);
-            }
-            "power" => self.machines[here].is_on = !is_on,
-            "replace" => {
-                self.machines[here].resolver = Resolver::new(NODES[here], "", &mut self.cluster);
-                self.machines[here].is_on = true;
-            }
-            "type" if is_on => {
-                self.write(here, &name, Some(fresh));
-                self.expect(&name, Some(fresh), Some(here));
-            }
-            "deploy" if self.machines.iter().all(|machine| machine.is_on) => {
-                self.write(here, &name, Some(fresh));
-                self.write(1 - here, &name, Some(fresh));
-                self.expect(&name, Some(fresh), Some(here));
-            }
-            "delete" if is_on => {
-                self.write(here, &name, None);
-                if is_home {
-                    self.expect(&name, None, Some(here));
-                }
-            }
-            "retype" if is_on && is_home => {
-                self.write(here, &name, None);
-                self.write(here, &name, Some(&self.expected[&name].clone()));
-            }
-            "backup" => {
-                let machine = &mut self.machines[here];
-                machine.backups.push(machine.resolver.lines.clone());
-            }
-            "restore" if is_on => self.restore(here),
-            _ => {}
-        }
-    }
-
-    /// A backup brings back only the names that its own resolver has deleted.
-    fn restore(&mut self, here: usize) {
-        let machine = &mut self.machines[here];
-        if machine.backups.is_empty() || !machine.resolver.lines.is_empty() {
-            return;
-        }
-        machine.resolver.lines = machine.backups[self.rng.below(machine.backups.len())].clone();
-        for (name, address) in entries_of(&machine.resolver) {
-            let is_own = self.ended_by.get(&(name.clone(), address.clone())) == Some(&Some(here));
-            if is_own && !self.expected.contains_key(&name) {
-                self.expect(&name, Some(&address), Some(here));
-            }
-        }
-    }
-
-    fn write(&mut self, here: usize, name: &str, address: Option<&str>) {
-        let resolver = &mut self.machines[here].resolver;
-        resolver.lines.retain(|line| !line.contains(name));
-        let line = address.map(|address| format!("host-record={name},{address}"));
-        resolver.lines.extend(line);
-        resolver.run(&mut self.cluster);
-    }
-
-    fn expect(&mut self, name: &str, address: Option<&str>, editor: Option<usize>) {
-        if let Some(old) = self.expected.remove(name) {
-            self.ended_by.insert((name.to_owned(), old), editor);
-        }
-        let new = address.map(|address| (name.to_owned(), address.to_owned()));
-        self.expected.extend(new);
-    }
-
-    fn home_of(&self, name: &str) -> Option<usize> {
-        let rows = self.cluster.hosts.stored_at(&name.parse().unwrap());
-        let owns = |machine: &Machine| {
-            rows.iter()
-                .any(|row| row.is_owned_by(&machine.resolver.owner))
-        };
-        self.machines.iter().position(owns)
-    }
-
-    fn come_to_rest(&mut self) {
-        let first = self.rng.below(2);
-        let mut revisions = Vec::new();
-        for index in [first, 1 - first, first, 1 - first, first] {
-            let machine = &mut self.machines[index];
-            if machine.is_on {
-                machine.resolver.run(&mut self.cluster);
-            }
-            revisions.push(self.cluster.hosts.revision());
-        }
-        let history = format!("seed {}: {}", self.seed, self.steps.join("; "));
-        assert_eq!(
-            revisions[2], revisions[4],
-            "the writes do not end; {history}"
-        );
-
-        let rows = self.cluster.hosts.hosts();
-        let mut stored =
-            Vec::from_iter(rows.map(|row| (row.hostname.to_string(), row.data.to_string())));
-        stored.sort();
-        assert_eq!(stored, Vec::from_iter(self.expected.clone()), "{history}");
-        for machine in self.machines.iter().filter(|machine| machine.is_on) {
-            for (name, address) in entries_of(&machine.resolver) {
-                assert_eq!(self.expected.get(&name), Some(&address), "{history}");
-            }
-        }
-    }
-}
-
-fn entries_of(resolver: &Resolver) -> Names {
-    let entry = |line: &String| {
-        let (name, address) = line.strip_prefix("host-record=")?.split_once(',')?;
-        Some((name.to_owned(), address.to_owned()))
-    };
-    resolver.lines.iter().filter_map(entry).collect()
-}
-
-const NODES: [&str; 2] = ["x", "y"];
-const ACTS: [&str; 11] = [
-    "web",
-    "web-delete",
-    "type",
-    "type",
-    "delete",
-    "retype",
-    "deploy",
-    "power",
-    "backup",
-    "replace",
-    "restore",
-];
+const NAMES: [&str; 3] = ["nas", "tv", "pc"];

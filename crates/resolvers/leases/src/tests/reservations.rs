@@ -138,7 +138,14 @@ fn the_device_of_a_followed_static_lease_lags_although_the_file_lacks_it() {
         leases: &leases,
     };
     let entries = hosts::ResolverEntries {
-        followed: Some(hosts::FollowedEntries { owner, rows: None }.into()),
+        followed: Some(
+            hosts::FollowedEntries {
+                edited: Default::default(),
+                owner,
+                rows: None,
+            }
+            .into(),
+        ),
         ..Default::default()
     };
 

@@ -175,13 +175,6 @@ impl Batch {
             ("local_datas_remove", &self.old_records),
             ("local_zones", &self.reopened_zones),
         ];
-        let mut result = Ok(());
-        for (command, lines) in commands {
-            match control::send(socket, command, lines) {
-                Err(error @ Error::Connection(_)) => return Err(error),
-                sent => result = result.and(sent),
-            }
-        }
-        result
+        control::send_all(socket, &commands)
     }
 }

@@ -24,8 +24,20 @@ const REPLY_BYTES_MAX: u64 = 1024 * 1024;
 /// The characters of a reply that a message shows.
 const SHOWN_CHARS_MAX: usize = 160;
 
+/// Performs the `commands`, each with its lines, also after a rejected line.
+pub(super) fn send_all(socket: &Path, commands: &[(&str, &Vec<String>)]) -> Result<(), Error> {
+    let mut result = Ok(());
+    for (command, lines) in commands {
+        match send(socket, command, lines) {
+            Err(error @ Error::Connection(_)) => return Err(error),
+            sent => result = result.and(sent),
+        }
+    }
+    result
+}
+
 /// Performs a command that reads `lines`. Without lines, it sends nothing.
-pub(super) fn send(socket: &Path, command: &str, lines: &[String]) -> Result<(), Error> {
+fn send(socket: &Path, command: &str, lines: &[String]) -> Result<(), Error> {
     if lines.is_empty() {
         return Ok(());
     }
@@ -44,7 +56,7 @@ pub(super) fn send(socket: &Path, command: &str, lines: &[String]) -> Result<(),
 
 /// The version of the running Unbound. An unknown one counts as the oldest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Version(u32, u32);
+pub(super) struct Version(pub(super) u32, pub(super) u32);
 
 impl Version {
     pub(super) fn ask(socket: &Path) -> Result<Self, Error> {
@@ -78,6 +90,12 @@ pub(super) fn chroot(socket: &Path) -> Result<Option<PathBuf>, Error> {
     Ok((!path.is_empty()).then(|| path.into()))
 }
 
+/// All local data, as lines of a zone file; `None` if they exceed [`REPLY_BYTES_MAX`].
+pub(super) fn local_data(socket: &Path) -> io::Result<Option<String>> {
+    let reply = exchange(socket, "UBCT1 list_local_data\n")?;
+    Ok(((reply.len() as u64) < REPLY_BYTES_MAX).then_some(reply))
+}
+
 /// Makes Unbound read its files again, and keep its cache. Returns false for a version before 1.17.1, which cannot do that.
 pub(super) fn reload(socket: &Path) -> Result<bool, Error> {
     Ok(ask(socket, "reload_keep_cache")?.trim() == "ok")
@@ -100,6 +118,15 @@ fn exchange(socket: &Path, request: &str) -> io::Result<String> {
     let mut reply = Vec::new();
     stream.take(REPLY_BYTES_MAX).read_to_end(&mut reply)?;
     Ok(String::from_utf8_lossy(&reply).into_owned())
+}
+
+impl From<Error> for io::Error {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Connection(cause) => cause,
+            Error::Rejected(reply) => Self::other(format!("it has replied: {reply}")),
+        }
+    }
 }
 
 impl Error {

@@ -103,7 +103,12 @@ pub(super) fn declared_type(
     if !settings.has_zone(domain) {
         return data.is_transferred(domain).then_some("transparent");
     }
-    Some(match settings.closest_zone(domain)? {
+    settings.closest_zone(domain).map(type_name)
+}
+
+/// The word for a type of zone in a command.
+pub(super) const fn type_name(kind: ZoneType) -> &'static str {
+    match kind {
         ZoneType::Transparent | ZoneType::NoDefault | ZoneType::Unknown => "transparent",
         ZoneType::TypeTransparent => "typetransparent",
         ZoneType::Static => "static",
@@ -112,7 +117,7 @@ pub(super) fn declared_type(
         ZoneType::AlwaysBlocking => "always_nxdomain",
         ZoneType::AlwaysTransparent => "always_transparent",
         ZoneType::BlockA => "block_a",
-    })
+    }
 }
 
 pub(super) const REDIRECT: &str = "redirect";

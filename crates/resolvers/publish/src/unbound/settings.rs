@@ -51,7 +51,7 @@ const REVERSE_OF_IPV6_LOOPBACK: &str =
     "1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.ip6.arpa";
 
 /// The most lines with data that are kept.
-const LINES_MAX: usize = 10_000;
+pub const LINES_MAX: usize = 10_000;
 
 /// The most bytes of a file, and of a line.
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
@@ -141,11 +141,6 @@ impl Settings {
 
     /// Whether all files are known, and none has changed since `other` did.
     pub(super) fn is_older_than(&self, other: &Path) -> bool {
-        let changed_at = |path: &Path| {
-            path.metadata()
-                .ok()
-                .map(|found| (found.ctime(), found.ctime_nsec()))
-        };
         let limit = changed_at(other);
         let mut files = self.marks.iter().filter(|(path, _)| !path.is_dir());
         self.problem.is_none()
@@ -227,6 +222,12 @@ pub(super) fn own_path(path: &Path, mounts: &MountedPaths) -> Option<PathBuf> {
     // A path is sorted after those above it.
     let mut innermost_first = mounts.iter().rev();
     innermost_first.find_map(|(place, own)| moved(path, place, own))
+}
+
+/// The time of the last change of a file, which only the kernel sets; `None` if it is missing.
+pub(super) fn changed_at(path: &Path) -> Option<(i64, i64)> {
+    let file = path.metadata().ok()?;
+    Some((file.ctime(), file.ctime_nsec()))
 }
 
 /// The labels from the top, each with a dot. So the names below a name begin with its text.

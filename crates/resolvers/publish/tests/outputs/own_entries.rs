@@ -20,6 +20,7 @@ fn row(name: &str, kind: &str, data: &str, node: &str) -> HostFields {
 
 fn following(rows: Vec<HostFields>) -> ResolverEntries {
     let followed = FollowedEntries {
+        edited: Default::default(),
         owner: Owner::of_resolver("a"),
         rows: Some(rows),
     };

@@ -72,10 +72,10 @@ impl RouterShell {
     }
 
     /// The file by which the owner of a router lets the cluster disable its entries.
-    pub const CONSENT_FILE: &str = "/etc/router-hosts-copy/allow-edits";
+    pub const ALLOW_EDITS_FILE: &str = "/etc/router-hosts-copy/allow-edits";
 
-    /// Lets the cluster disable the router's own entries, or ends that (ADR 90). A consent also replaces an earlier receiver.
-    pub async fn set_consent(&self, is_on: bool) -> Result<(), Failure> {
+    /// Lets the cluster disable the router's own entries, or ends that (ADR 86). Allowing that also replaces an earlier receiver.
+    pub async fn set_edits(&self, is_on: bool) -> Result<(), Failure> {
         let (action, function) = if is_on {
             ("allow edits", "allow_edits")
         } else {

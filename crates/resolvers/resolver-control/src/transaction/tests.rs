@@ -17,6 +17,10 @@ struct Memory {
     restarts: Cell<usize>,
     failing_calls: Vec<usize>,
     failed_writes_take_effect: bool,
+    /// The text that the file `changed` gets from outside during the first restart.
+    saved_during_restart: Cell<Option<&'static str>>,
+    /// Whether a program has written that text, which a rollback can merge.
+    merges: bool,
 }
 
 impl Memory {
@@ -60,6 +64,10 @@ impl Target for Memory {
         result
     }
 
+    fn without_edit(&self, _: &Edit, present: &str) -> Result<Option<String>, Failure> {
+        Ok(self.merges.then(|| present.replace("new", "old")))
+    }
+
     async fn check(&self) -> Result<(), Failure> {
         self.call()?;
         if self.files.borrow().values().any(|text| text == "invalid") {
@@ -71,6 +79,10 @@ impl Target for Memory {
     async fn restart(&self) -> Result<(), Failure> {
         self.restarts.set(self.restarts.get() + 1);
         self.loaded.take();
+        if let Some(text) = self.saved_during_restart.take() {
+            let mut files = self.files.borrow_mut();
+            files.insert("changed".into(), text.into());
+        }
         self.call()?;
         self.loaded.replace(Some(self.files.borrow().clone()));
         Ok(())
@@ -178,4 +190,28 @@ async fn files_that_an_interrupted_run_has_written_take_effect() {
     target.files.replace(after());
     Transaction::new([]).apply(&target).await.unwrap();
     assert!(target.runs_with(&after()));
+}
+
+#[tokio::test]
+async fn a_rollback_leaves_a_file_that_the_user_has_saved_and_restores_the_others() {
+    let target = Memory::failing_at(&[CALLS - 1]);
+    target.saved_during_restart.set(Some("a new host"));
+
+    let failure = change_to(&after()).apply(&target).await.unwrap_err();
+    assert!(failure.message.contains("changed was edited meanwhile"));
+    assert!(target.runs_with(&files([("changed", "a new host"), ("removed", "old")])));
+}
+
+#[tokio::test]
+async fn a_rollback_keeps_the_later_changes_in_a_file_that_a_program_has_rewritten() {
+    let target = Memory {
+        merges: true,
+        ..Memory::failing_at(&[CALLS - 1])
+    };
+    target.saved_during_restart.set(Some("new, and a lease"));
+
+    let failure = change_to(&after()).apply(&target).await.unwrap_err();
+    assert!(!failure.message.contains("meanwhile"));
+    let expected = files([("changed", "old, and a lease"), ("removed", "old")]);
+    assert!(target.runs_with(&expected));
 }

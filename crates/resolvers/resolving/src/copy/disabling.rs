@@ -1,4 +1,4 @@
-//! Has the receiver of a followed router disable the entries that an edit elsewhere has replaced (ADR 90).
+//! Has the receiver of a followed router disable the entries that an edit elsewhere has replaced (ADR 86).
 //!
 //! The request also has the records for the settings without those entries. So one restart of dnsmasq exchanges an entry
 //! for its record, and dnsmasq never has a CNAME twice. `crates/resolvers/resolver-control/receiver/disable.sh` is the other side.
@@ -10,8 +10,9 @@ use std::time::Duration;
 
 use cluster::Handles;
 use dnsmasq::{Directive, Settings, Target, Value};
-use entries::{Cluster, Disabling, EntryGroups, SettingsFile, Unreadable};
-use following::{Consent, Entries, Obstacles, keys};
+use entries::{Cluster, Disabling, SettingsFile, Unreadable};
+use findings::faults::delay::Delay;
+use following::{Entries, Obstacles, keys};
 use hosts::{Address, RecordName};
 use proto::cluster::DisabledEntry;
 use raft_store::blocking::run_blocking;
@@ -23,19 +24,20 @@ use super::records;
 use super::reply::{End, Reply};
 use super::session::{Failure, Session};
 use super::source::RouterSource;
+use crate::disabling::{Decision, Planner, RateLimit};
 use crate::following::readings::Readings;
 
 /// Disables the entries of one router. It outlasts the sessions.
 #[derive(Default)]
 pub(super) struct Disabler {
-    /// `None` without consent, and until the files are read again.
+    /// `None` for a read-only router, and until the files are read again.
     survey: Option<Arc<Survey>>,
     /// The time before which a request that has failed is not repeated.
     next_try: Option<Instant>,
     new_records_at: Option<Instant>,
     /// When the follower last waited for a second reading.
     unconfirmed_at: Option<Instant>,
-    allowances: Allowances,
+    limit: RateLimit,
     /// The last disabled entries. The journal on the router has more.
     disabled: Vec<DisabledEntry>,
 }
@@ -92,7 +94,7 @@ impl Disabler {
         readings.set_disabled(self.disabled.clone());
     }
 
-    /// Tells `readings` the consent of a router in this `state`. It reads the files if dnsmasq has other entries now.
+    /// Tells `readings` the obstacles of a router in this `state`. It reads the files if dnsmasq has other entries now.
     pub(super) async fn survey(
         &mut self,
         session: &mut Session,
@@ -103,7 +105,7 @@ impl Disabler {
     ) -> Result<(), Failure> {
         if !state.allows_edits {
             self.survey = None;
-            readings.set_consent(Consent::Missing);
+            readings.set_obstacles(None);
             return Ok(());
         }
         let is_current =
@@ -127,7 +129,7 @@ impl Disabler {
             },
             None => run_blocking(handles.work, move || survey.obstacles()).await?,
         };
-        readings.set_consent(Consent::Given(obstacles));
+        readings.set_obstacles(Some(obstacles));
         Ok(())
     }
 
@@ -149,25 +151,22 @@ impl Disabler {
         let Some(survey) = self.survey.clone() else {
             return Ok(None);
         };
-        let now = Instant::now();
-        if self.next_try.is_some_and(|time| now < time) {
+        if self.next_try.is_some_and(|time| Instant::now() < time) {
             return Ok(None);
         }
 
-        let plan = match run_blocking(handles.work, move || survey.plan(&outdated)).await? {
-            Ok(plan) if plan.disabling.groups.is_empty() => return Ok(None),
-            Ok(plan) => plan,
-            Err(cause) => {
-                self.wait(cause.to_string(), readings);
-                return Ok(None);
-            }
-        };
-        // An entry that keeps returning goes along with any other one.
-        if plan.keys().all(|key| self.allowances.is_used_up(key, now)) {
-            self.wait(KEEPS_RETURNING.to_owned(), readings);
-            return Ok(None);
+        let limit = self.limit.clone();
+        let unix_millis = handles.clock.now().as_millis();
+        let files = Arc::clone(&survey);
+        let decide =
+            move || files.with_planner(|planner| planner.decide(&outdated, &limit, unix_millis));
+        match run_blocking(handles.work, decide).await? {
+            Ok(Decision::Disable(disabling)) => return Ok(Some(survey.plan(disabling))),
+            Ok(Decision::Nothing) => {}
+            Ok(Decision::Wait(delay)) => self.wait(delay.to_string(), readings),
+            Err(cause) => self.wait(cause.to_string(), readings),
         }
-        Ok(Some(plan))
+        Ok(None)
     }
 
     /// Sends the `plan` with the `records` for [`Plan::settings_after`].
@@ -202,7 +201,7 @@ impl Disabler {
             End::Later | End::Older => return Ok(Outcome::Soon),
             End::Waits(cause) => why_waiting(&cause),
             End::Rejected(why) => format!("its receiver has kept the earlier files: {why}"),
-            End::Full { medium, .. } => format!("the router has too little free {medium}"),
+            End::Full { medium, .. } => Delay::LowSpace(medium).to_string(),
             other => return Err(Failure::unexpected(&other)),
         };
         self.wait(why, readings);
@@ -215,8 +214,8 @@ impl Disabler {
     }
 
     fn note_disabled(&mut self, plan: &Plan, readings: &Readings, handles: &Handles) {
-        self.allowances.count(plan.keys(), Instant::now());
         let unix_millis = handles.clock.now().as_millis();
+        self.limit.count(&plan.disabling, unix_millis);
         for group in &plan.disabling.groups {
             for (place, text) in group.entries.iter().cloned() {
                 tracing::info!(place, entry = text, "a router has disabled an entry");
@@ -237,15 +236,15 @@ impl Disabler {
 
 /// The end of a sentence for a cause of `cause_to_wait` in the receiver.
 fn why_waiting(cause: &str) -> String {
-    let why = match cause {
-        "luci" => "LuCI has pending edits: apply or revert its \"Unsaved Changes\"",
-        "uncommitted" => "`uci changes dhcp` lists changes there: commit or revert them",
-        "unread" => "its dnsmasq has not loaded your last changes: restart it",
-        "stopped" => "its dnsmasq does not run",
-        "write" => "the router cannot write its files",
+    let delay = match cause {
+        "luci" => Delay::LuciEdits,
+        "uncommitted" => Delay::UncommittedChanges,
+        "unread" => Delay::Unloaded(None),
+        "stopped" => Delay::Stopped,
+        "write" => Delay::Unwritable,
         _ => return format!("its receiver waits for: {cause}"),
     };
-    why.to_owned()
+    delay.to_string()
 }
 
 impl Survey {
@@ -270,16 +269,10 @@ impl Survey {
     }
 
     fn obstacles(&self) -> Obstacles {
-        let found = self.with_groups(|groups| {
-            let mut by_key = groups.obstacles();
-            let editable = BTreeSet::from_iter(groups.keys());
+        let found = self.with_planner(|mut planner| {
             let loaded = Entries::of(self.source.source.lists.as_deref().unwrap_or_default())?;
-            for key in loaded.rows.iter().flat_map(|entry| keys(&entry.fields)) {
-                if !editable.contains(&key) {
-                    by_key.insert(key, GENERATED.to_owned());
-                }
-            }
-            Ok(by_key)
+            planner.note_followed(loaded.rows.iter().flat_map(|entry| keys(&entry.fields)));
+            Ok(planner.obstacles)
         });
         Obstacles {
             of_all: found.as_ref().err().map(Unreadable::to_string),
@@ -287,18 +280,17 @@ impl Survey {
         }
     }
 
-    fn plan(&self, outdated: &BTreeSet<String>) -> Result<Plan, Unreadable> {
-        let disabling = self.with_groups(|groups| groups.disable(outdated))?;
+    fn plan(&self, disabling: Disabling) -> Plan {
         let places = self.listing.places(&disabling.edits);
-        Ok(Plan {
+        Plan {
             disabling,
             choice: format!("{} {places}", self.listing.sum),
-        })
+        }
     }
 
-    fn with_groups<T>(
+    fn with_planner<T>(
         &self,
-        work: impl FnOnce(&EntryGroups<'_>) -> Result<T, Unreadable>,
+        work: impl FnOnce(Planner<'_>) -> Result<T, Unreadable>,
     ) -> Result<T, Unreadable> {
         let files = [self.context.as_slice(), &self.listing.files].concat();
         let cluster = Cluster {
@@ -307,8 +299,7 @@ impl Survey {
             ..Cluster::default()
         };
         let why_read_only = |file: &SettingsFile| format!("{} is read-only", file.path);
-        let all_keys = |row: &_| Vec::from_iter(keys(row));
-        work(&EntryGroups::of(&files, cluster, all_keys, why_read_only)?)
+        work(Planner::new(&files, cluster, why_read_only)?)
     }
 }
 
@@ -316,10 +307,6 @@ impl Plan {
     /// The `settings` without the options of this plan that decide which records a router gets.
     pub(super) fn settings_after(&self, settings: &Settings) -> Settings {
         settings.only(|directive| !is_entry_for(directive, &self.disabling.names))
-    }
-
-    fn keys(&self) -> impl Iterator<Item = &String> {
-        self.disabling.groups.iter().flat_map(|group| &group.keys)
     }
 }
 
@@ -345,34 +332,8 @@ fn is_of_host(address: &str) -> bool {
     ip.is_ok_and(|ip| !ip.is_unspecified() && !ip.is_loopback())
 }
 
-/// Lets an entry be disabled [`BURST`] times at once, and once more for each [`REFILL_TIME`]. A tool that deploys the old
-/// file would otherwise restart dnsmasq for ever. Each key has the time at which its allowance is full again.
-#[derive(Default)]
-struct Allowances(BTreeMap<String, Instant>);
-
-impl Allowances {
-    fn is_used_up(&self, key: &str, now: Instant) -> bool {
-        let full = self.0.get(key);
-        full.is_some_and(|&full| full > now + REFILL_TIME * (BURST - 1))
-    }
-
-    fn count<'a>(&mut self, keys: impl Iterator<Item = &'a String>, now: Instant) {
-        self.0.retain(|_, full| *full > now);
-        for key in keys {
-            let full = self.0.entry(key.clone()).or_insert(now);
-            *full = (*full + REFILL_TIME).min(now + REFILL_TIME * BURST);
-        }
-    }
-}
-
-const KEEPS_RETURNING: &str = "it keeps returning, so remove it from the source of that file";
-const GENERATED: &str =
-    "it comes from a generated file, an argument of dnsmasq, or a static lease without DHCP";
 const GENERATED_PATH: &str = "the generated settings of dnsmasq";
 const TAKES_NO_RECORDS: &str = "the router takes no records from the cluster";
-
-const BURST: u32 = 5;
-const REFILL_TIME: Duration = Duration::from_mins(10);
 
 /// The age at which the files are read again. No entry shows the end of an obstacle such as a read-only mount.
 const SURVEY_TIME: Duration = Duration::from_secs(60);
@@ -392,25 +353,3 @@ const DISABLING_TIME: Duration = Duration::from_secs(60);
 
 /// The most disabled entries in the report.
 const DISABLED_MAX: usize = 20;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_entry_is_disabled_five_times_at_once_and_then_every_ten_minutes() {
-        let key = "nas.lan A 10.0.0.7".to_owned();
-        let mut allowances = Allowances::default();
-        let start = Instant::now();
-        let mut minutes = Vec::new();
-        for minute in 0..25 {
-            let now = start + Duration::from_mins(minute);
-            if !allowances.is_used_up(&key, now) {
-                allowances.count([&key].into_iter(), now);
-                minutes.push(minute);
-            }
-        }
-        assert_eq!(minutes, [0, 1, 2, 3, 4, 10, 20]);
-        assert!(!allowances.is_used_up("tv.lan A 10.0.0.8", start));
-    }
-}

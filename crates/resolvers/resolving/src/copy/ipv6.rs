@@ -1,7 +1,6 @@
 //! Finds the IPv6 addresses of a router, and the DNS servers that it announces for IPv6, by dnsmasq or by OpenWrt's odhcpd.
 
 use dnsmasq::Settings;
-use hosts::Mac;
 use proto::cluster::DhcpOptions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -28,8 +27,6 @@ struct OdhcpdSection {
     relays: bool,
     servers: Vec<Ipv6Addr>,
     omits_itself: bool,
-    /// The devices of a static lease.
-    macs: Vec<Mac>,
 }
 
 impl Ipv6Facts {
@@ -62,13 +59,6 @@ impl Ipv6Facts {
     pub fn odhcpd_serves_dhcpv6(&self) -> bool {
         let mut sections = self.odhcpd.iter().flat_map(BTreeMap::values);
         sections.any(|section| section.serves_dhcpv6)
-    }
-
-    /// The devices with a static lease that odhcpd reads; `None` unless it serves DHCPv6.
-    pub(crate) fn odhcpd_macs(&self) -> Option<BTreeSet<Mac>> {
-        let sections = self.odhcpd.iter().flat_map(BTreeMap::values);
-        let macs = sections.flat_map(|section| &section.macs).copied();
-        self.odhcpd_serves_dhcpv6().then(|| macs.collect())
     }
 
     /// The DNS servers of both families that devices get; `None` if dnsmasq serves no DHCP, or they are unknown.
@@ -171,10 +161,6 @@ impl OdhcpdSection {
             ("ra" | "dhcpv6", "server") => self.announces = true,
             ("ra" | "dhcpv6", "relay" | "hybrid") => self.relays = true,
             ("dns_service", "0" | "false") => self.omits_itself = true,
-            ("mac", list) => {
-                let words = list.split(['\'', ' ']);
-                self.macs.extend(words.filter_map(Mac::parse_observed));
-            }
             ("dns", list) => {
                 let words = list.split(['\'', ' ']);
                 self.servers

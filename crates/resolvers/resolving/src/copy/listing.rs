@@ -3,7 +3,7 @@
 use std::iter::repeat_n;
 
 use dnsmasq::{Key, Line};
-use entries::{Edit, SettingsFile, Syntax};
+use entries::{Edit, SettingsFile, Syntax, is_statement};
 
 use super::reply::printable;
 
@@ -51,7 +51,7 @@ impl Listing {
         Some(())
     }
 
-    /// The lines that `edits` turn into comments, as `FILE:LINE,…`. Both count from 1.
+    /// The lines that `edits` turn into comments, as `FILE:LINE,…`. Both count from 1. The receiver writes the marks itself.
     pub(super) fn places(&self, edits: &[Edit]) -> String {
         let mut places = Vec::new();
         for (file_number, file) in (1_usize..).zip(&self.files) {
@@ -60,7 +60,7 @@ impl Listing {
             };
             let lines = edit.before.lines().zip(edit.after.lines());
             for (line_number, (before, after)) in (1_usize..).zip(lines) {
-                if before != after && !is_local_rule(before) {
+                if before != after && !is_statement(after) && !is_local_rule(before) {
                     places.push(format!("{file_number}:{line_number}"));
                 }
             }

@@ -5,8 +5,8 @@
 use super::ipv6::Ipv6Facts;
 use super::listing::Listing;
 use super::own_entries::OwnHosts;
-use crate::reservations::lease_edits::Observation;
 use dnsmasq::{Settings, Switch};
+use entries::Marks;
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
@@ -55,6 +55,8 @@ pub struct Reply {
     pub allows_edits: bool,
     /// The lines of its own files with reservations.
     pub(super) entries: String,
+    /// Those in its own files. A receiver of 0.10.0 sends none.
+    pub(super) marks: Marks,
     pub(super) ipv6: Ipv6Facts,
     pub(super) own_hosts: OwnHosts,
     pub(super) listing: Listing,
@@ -107,16 +109,6 @@ pub async fn read(input: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Reply> 
 }
 
 impl Reply {
-    /// `None` unless the router serves DHCP with the reservations of the cluster, and has sent all its settings.
-    pub(super) fn static_leases(&self) -> Option<Observation> {
-        let is_followed = self.reserves && self.cut.is_none() && !self.dhcp.is_empty();
-        is_followed.then(|| Observation {
-            text: self.dhcp.clone(),
-            routes: self.routes.clone(),
-            odhcpd_macs: self.ipv6.odhcpd_macs(),
-        })
-    }
-
     /// Completes the facts that follow from the options.
     fn derive(&mut self) {
         let settings = &self.settings;
@@ -165,6 +157,8 @@ impl Reply {
             ("short-host", line) => self.short_hosts.extend([line, "\n"]),
             ("named", fact) => self.own_hosts.add(fact),
             ("entry", line) => self.entries.extend([line, "\n"]),
+            ("mark", number) => self.marks.numbers.extend(number.parse::<u64>().ok()),
+            ("old-mark", line) => _ = self.marks.old.insert(line.trim().to_owned()),
             ("version", printed) => self.version = dnsmasq::version(printed),
             ("servers", "") => self.reads_servers = true,
             ("records", state) => self.reads_records = state == "read",
@@ -188,7 +182,7 @@ pub fn printable(text: &str) -> String {
 }
 
 /// The largest reply. A receiver sends 2,048 leases and 256 routes at most, of some 100 bytes each, 512 KiB of
-/// settings, and 128 KiB of hosts.
+/// settings, 128 KiB of hosts, and 48 KiB of marks.
 pub const BYTES_MAX: u64 = 1 << 20;
 
 #[cfg(test)]
@@ -206,27 +200,6 @@ mod tests {
             (Some(7), End::Full { medium, bytes_max })
         );
         assert_eq!(input, b"ok\n");
-    }
-
-    #[tokio::test]
-    async fn static_leases_count_only_in_the_complete_settings_of_a_connected_server() {
-        let odhcpd = "ipv6 odhcpd dhcp.lan.dhcpv6='server'\n\
-            ipv6 odhcpd dhcp.pc.mac='02:00:00:00:00:01' '02:00:00:00:00:0A'";
-        let range = "set dhcp-range=10.0.0.5,10.0.0.9";
-        for (facts, macs) in [
-            (format!("reserves\n{range}"), Some(2)),
-            (format!("reserves\n{range}\ncut /etc/more"), None),
-            ("reserves".to_owned(), None),
-            (range.to_owned(), None),
-        ] {
-            let text = format!("{odhcpd}\n{facts}\nok\n");
-            let seen = read(&mut text.as_bytes()).await.unwrap().static_leases();
-            assert_eq!(
-                seen.map(|seen| seen.odhcpd_macs.unwrap().len()),
-                macs,
-                "{facts}"
-            );
-        }
     }
 
     #[tokio::test]

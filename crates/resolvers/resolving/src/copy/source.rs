@@ -101,6 +101,7 @@ fn lists(state: &Reply, kind: RouterKind) -> Vec<EntryList> {
         list(Syntax::Dnsmasq, options.collect()),
         list(Syntax::Hosts, hosts.lines(generated)),
         list(Syntax::Dnsmasq, lease_options(&state.entries)),
+        list(Syntax::Dnsmasq, state.marks.to_comments()),
     ];
     if hosts.has_dhcp_pool {
         lists.push(SettingsFile::of_dhcp_pool().into());
@@ -160,6 +161,16 @@ mod tests {
             let entries = reported(&format!("named machine hall\n{cut}")).await;
             assert!(entries.has_unread_names, "{cut}");
         }
+    }
+
+    #[tokio::test]
+    async fn the_marks_of_a_router_reach_its_entries() {
+        let facts = "mark 41\nmark 42\nold-mark \toption name 'nas'\n";
+        let source = converted(facts, RouterKind::OpenWrt).await.source;
+        let entries = Entries::of(source.lists.as_ref().unwrap()).unwrap();
+        assert_eq!(entries.marks, [41, 42].into());
+        assert_eq!(entries.old_marks, ["option name 'nas'".to_owned()].into());
+        assert_eq!(entries.rows, []);
     }
 
     #[tokio::test]

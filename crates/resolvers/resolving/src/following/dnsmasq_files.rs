@@ -9,9 +9,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use dnsmasq::fallback::AddressLine;
 use dnsmasq::files::{Content, Directory, Step, Walk};
 use dnsmasq::{Key, Line, OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings, Switch};
-use entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
+use entries::{Marks, SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
+use publish::FileMark;
 use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
     self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,
@@ -20,6 +21,7 @@ use publish::resolver_settings::{
 use super::readings::{Loading, Source};
 use super::text::Texts;
 use crate::own_entries::OwnEntries;
+use crate::sharing::MarkerReader;
 
 /// The files of one dnsmasq.
 #[derive(Default)]
@@ -35,6 +37,8 @@ pub(super) struct DnsmasqFiles {
     pub(super) own_paths: Vec<PathBuf>,
     /// Whether Pi-hole's host list is shared, and so no source.
     pub(super) shares_list: bool,
+    /// For a followed Pi-hole with a shared list.
+    pub(super) markers: Option<MarkerReader>,
     /// Whether the options count as they are, also if dnsmasq has not loaded them.
     pub(super) ignores_start: bool,
     pub(super) texts: Texts,
@@ -42,6 +46,8 @@ pub(super) struct DnsmasqFiles {
     pub(super) last: Option<(Settings, Option<SystemTime>)>,
     /// The user's files with options, as the dnsmasq with this start has read them.
     pub(super) loaded: Option<(SystemTime, Vec<SettingsFile>)>,
+    /// The metadata of the options that OpenWrt has generated, and the marks that its settings had at that time.
+    pub(super) uci_marks: (Option<FileMark>, Marks),
 }
 
 /// The result of a walk.
@@ -59,6 +65,15 @@ struct Found {
 impl DnsmasqFiles {
     /// The source; `None` if nothing has changed since the last call.
     pub(super) fn read(&mut self, settings: &ResolverSettings) -> Option<Source> {
+        let Some(mut markers) = self.markers.take() else {
+            return self.read_files(settings);
+        };
+        let source = markers.read(|| self.read_files(settings));
+        self.markers = Some(markers);
+        source
+    }
+
+    fn read_files(&mut self, settings: &ResolverSettings) -> Option<Source> {
         let arguments = settings.settings.only(|option| option.place().is_none());
         // The files with process ids on this machine say nothing about a container.
         let started = match self.container {
@@ -106,7 +121,7 @@ impl DnsmasqFiles {
             gap: found.gap,
             unloaded: unloaded.map(|path| Location::File(path.into())),
             loading,
-            restored_at: None,
+            ..Source::default()
         })
     }
 
@@ -167,8 +182,8 @@ impl DnsmasqFiles {
         }
 
         let mut mains = arguments.paths_of(PathOption::ConfFile);
-        if mains.any(|main| main.starts_with(OPENWRT_OPTIONS)) {
-            self.add_dhcp_pool(&mut found);
+        if let Some(main) = mains.find(|main| main.starts_with(OPENWRT_OPTIONS)) {
+            self.add_uci_settings(main, &mut found);
         }
         found
     }
@@ -195,15 +210,32 @@ impl DnsmasqFiles {
         Some(template)
     }
 
-    fn add_dhcp_pool(&mut self, found: &mut Found) {
+    /// Adds the DHCP pool and the marks, which the files lack that OpenWrt generates with the options in `main`.
+    ///
+    /// The marks change only when OpenWrt generates those files, so that they are of the same state as the entries.
+    fn add_uci_settings(&mut self, main: &Path, found: &mut Found) {
         let path = Path::new(UCI_FILE);
-        match self.texts.read(&self.below_root(path), Syntax::Uci) {
-            Ok(Some(text)) if has_dhcp_pool(&text) => {
-                found.others.push(SettingsFile::of_dhcp_pool())
+        let text = match self.texts.read(&self.below_root(path), Syntax::Uci) {
+            Ok(text) => text.unwrap_or_default(),
+            Err(cause) => {
+                found.gap.get_or_insert_with(|| gap(path, &cause));
+                return;
             }
-            Ok(_) => {}
-            Err(cause) => _ = found.gap.get_or_insert_with(|| gap(path, &cause)),
+        };
+        if has_dhcp_pool(&text) {
+            found.others.push(SettingsFile::of_dhcp_pool());
         }
+
+        let generated = self.texts.watch(&self.below_root(main));
+        let (last_generated, marks) = &mut self.uci_marks;
+        if *last_generated != generated {
+            *last_generated = generated;
+            *marks = Marks::default();
+            marks.add(Syntax::Uci, &text);
+        }
+        found
+            .others
+            .push(file(path, Syntax::Dnsmasq, &marks.to_comments()));
     }
 
     fn add_file(
@@ -497,6 +529,34 @@ mod tests {
         fs::write(root.path().join("tmp/hosts/dhcp.main"), text).unwrap();
         let read = hosts_texts(&mut files, "addn-hosts=/tmp/hosts");
         assert_eq!(read.unwrap(), "\n\n10.0.0.20 OpenWrt.example.com\n");
+    }
+
+    #[test]
+    fn the_marks_of_uci_change_together_with_the_generated_entries() {
+        let root = tempfile::tempdir().unwrap();
+        let mut files = files_below(root.path(), &["etc/config", "var/etc"]);
+        let settings = ResolverSettings {
+            settings: Settings::of_file("no-hosts\nconf-file=/var/etc/dnsmasq.conf.main"),
+            ..ResolverSettings::default()
+        };
+        files.ignores_start = true;
+        let mut read_after = |path: &str, text: &str| {
+            fs::write(root.path().join(path), text).unwrap();
+            let lists = files.read(&settings).unwrap().lists.unwrap();
+            let entries = following::Entries::of(&lists).unwrap();
+            (entries.rows.len(), Vec::from_iter(entries.marks))
+        };
+        let generated = "var/etc/dnsmasq.conf.main";
+        let uci = "etc/config/dhcp";
+        let section = "config router_hosts 'router_hosts'\n\toption router_hosts_marks '41 42'\n";
+
+        read_after(uci, section);
+        assert_eq!(read_after(generated, "domain=lan\n"), (0, vec![41, 42]));
+        assert_eq!(read_after(uci, "config hostrecord\n"), (0, vec![41, 42]));
+        let entry = "host-record=nas.lan,10.0.0.8\n";
+        assert_eq!(read_after(generated, entry), (1, vec![]));
+        assert_eq!(read_after(uci, section), (1, vec![]));
+        assert_eq!(read_after(generated, "domain=lan\n"), (0, vec![41, 42]));
     }
 
     #[test]

@@ -64,12 +64,17 @@ impl DueCheck {
         }
     }
 
+    /// Fails unless the resolver answers.
+    pub(super) async fn check_running(&self) -> Result<(), NotLoaded> {
+        let presence = self.presence.ask(&*self.network, self.address).await;
+        presence.map(drop).map_err(|_| NotLoaded::Silent)
+    }
+
     async fn check_loaded(&self, plan: &Plan, loading: Loading) -> Result<(), NotLoaded> {
         if loading == Loading::Generated && plan.effect == Effect::Adds {
             return Ok(());
         }
-        let presence = self.presence.ask(&*self.network, self.address).await;
-        presence.map_err(|_| NotLoaded::Silent)?;
+        self.check_running().await?;
         if loading != Loading::Answered {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! The node's side of the job that disables outdated entries and renews derived lines (ADR 90).
+//! The node's side of the job that disables outdated entries and renews derived lines (ADR 86).
 //!
 //! The node only asks for a run, and reads the report. `machine::job` does the work as root.
 
@@ -13,7 +13,7 @@ use std::time::Duration;
 use dns::compare::Cause;
 use dns::derived_lines::Changes;
 use dns::ways::private_zone_for;
-use following::{Consent, Obstacles};
+use following::Obstacles;
 use hosts::RecordName;
 use monitoring::resolver::ResolverState;
 use node_config::config::Config;
@@ -184,7 +184,7 @@ impl Job {
         }
 
         let report = &self.report;
-        readings.set_consent(Consent::Given(Obstacles {
+        readings.set_obstacles(Some(Obstacles {
             of_all: report.obstacle.clone(),
             by_key: report.obstacles.clone(),
         }));

@@ -95,18 +95,21 @@ impl LocalResolver {
         let files = match config.unbound.clone() {
             Some(places) => Files::Unbound(places, None, texts),
             None => {
-                let files = dnsmasq_files(config, root, texts);
+                let files = DnsmasqFiles {
+                    markers: followers.marker_reader(config),
+                    ..dnsmasq_files(config, root, texts)
+                };
                 Files::Dnsmasq(Box::new(files), settings)
             }
         };
-        let has_consent = followed.is_some() && config.follow.allow_edits;
+        let has_job = followed.is_some() && config.follow.allow_edits;
         Some(Self {
             followers: followers.clone(),
             files,
             data_dir: config.data_dir.as_path().into(),
             own_entries,
             followed,
-            job: has_consent.then(|| Job::new(config, root, followers, check)),
+            job: has_job.then(|| Job::new(config, root, followers, check)),
         })
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use entries::Unreadable;
 use findings::faults::following::FollowFault;
-use following::{Consent, Entries, EntryList, Location};
+use following::{Entries, EntryList, Location, Obstacles};
 use hosts::{Owner, ResolverEntries};
 use proto::cluster::DisabledEntry;
 use publish::Work;
@@ -34,6 +34,21 @@ pub(crate) struct Source {
     pub(crate) loading: Loading,
     /// For a router with a copy, a text that changes when its backup is restored.
     pub(crate) restored_at: Option<String>,
+    pub(crate) provenance: Provenance,
+    /// Grows with each change of settings that were restored or synced; 0 for edited ones.
+    pub(crate) copy_number: u64,
+}
+
+/// How the settings with the entries came to be, as the marker of a Pi-hole's shared list shows that.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Provenance {
+    /// They have the newest marker of this node, or the resolver has no shared list.
+    #[default]
+    Edited,
+    /// They have an older marker of this node, as a backup does.
+    Restored,
+    /// They have the marker of another node, or none.
+    Synced,
 }
 
 /// What shows that the resolver has loaded a new entry.
@@ -57,14 +72,17 @@ pub(super) struct Reading {
     pub(super) unloaded: Option<String>,
     pub(super) loading: Loading,
     pub(super) restored_at: Option<String>,
+    pub(super) provenance: Provenance,
+    pub(super) copy_number: u64,
     /// Whether a reading at least [`QUIET_TIME`] earlier had the same entries, as had all readings in between.
     pub(super) is_confirmed: bool,
 }
 
-/// What is known from whoever disables the entries of a resolver (ADR 90).
+/// What is known from whoever disables the entries of a resolver (ADR 86).
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct JobState {
-    pub(super) consent: Consent,
+    /// `None` if it is followed read-only.
+    pub(super) obstacles: Option<Obstacles>,
     /// Why outdated entries without an obstacle wait.
     pub(super) delay: Option<String>,
     pub(super) disabled: Vec<DisabledEntry>,
@@ -101,9 +119,9 @@ impl Readings {
         self.view.outdated()
     }
 
-    /// Call it before the first [`Self::note`].
-    pub(crate) fn set_consent(&self, consent: Consent) {
-        self.update_job(|job| job.consent = consent);
+    /// `None` stands for a resolver that is followed read-only. Call it before the first [`Self::note`].
+    pub(crate) fn set_obstacles(&self, obstacles: Option<Obstacles>) {
+        self.update_job(|job| job.obstacles = obstacles);
     }
 
     /// Says why the outdated entries are not disabled yet, as the end of a sentence.
@@ -137,7 +155,9 @@ impl Readings {
             let changed = Arc::clone(&source);
             let converted = run_blocking(self.work, move || convert(&changed)).await?;
             // A reading during a restore can have the earlier entries.
-            if converted.restored_at != reading.restored_at {
+            if converted.restored_at != reading.restored_at
+                || converted.provenance != reading.provenance
+            {
                 since = Instant::now();
             }
             if converted.entries != reading.entries || converted.gap != reading.gap {
@@ -165,6 +185,8 @@ fn convert(source: &Source) -> Reading {
         unloaded: source.unloaded.as_ref().map(Location::to_string),
         loading: source.loading,
         restored_at: source.restored_at.clone(),
+        provenance: source.provenance,
+        copy_number: source.copy_number,
         is_confirmed: false,
     };
     if let Some(lists) = &source.lists {

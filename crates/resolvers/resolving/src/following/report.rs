@@ -4,7 +4,7 @@ use std::mem::discriminant;
 use std::time::Duration;
 
 use findings::faults::following::{FollowFault, SkippedEntry};
-use following::{FixedNames, OldCopy, Outdated, Plan};
+use following::{FixedNames, KeptName, OldCopy, Outdated, Plan};
 use hosts::Projection;
 use proto::cluster::{Fault, FixedEntries, FollowedResolver};
 use tokio::time::Instant;
@@ -29,11 +29,15 @@ pub(super) struct Moves {
     has_old_copy: bool,
     /// The last old copies whose data the cluster lacks, and when they were read.
     returned: Option<(Vec<OldCopy>, Instant)>,
+    /// The last names that have outlasted their entries, and since when.
+    kept: Option<(Vec<KeptName>, Instant)>,
+    /// The warning for those that still live elsewhere.
+    kept_fault: Option<FollowFault>,
     fixed: Vec<FixedEntries>,
 }
 
 impl Round {
-    /// Reports the first skipped entry of each reason, and the first repeated one.
+    /// Reports the first skipped entry of each reason.
     pub(super) fn describe(&mut self, plan: &Plan) {
         self.report.rows = u32::try_from(plan.rows).unwrap_or(u32::MAX);
         if let Some(lost) = plan.held {
@@ -58,7 +62,6 @@ impl Round {
         for (entry, more) in groups {
             self.faults.push(FollowFault::Skipped { entry, more });
         }
-        self.faults.extend(FollowFault::of_repeated(&plan.repeated));
     }
 
     /// The report for the resolver of `router`, which is empty for the one beside the node.
@@ -70,12 +73,17 @@ impl Round {
     ) -> FollowedResolver {
         self.faults
             .extend(moves.fault(job.delay).or_else(|| moves.old_copies()));
+        self.faults.extend(moves.kept_fault.clone());
         let to_wire = |fault: &FollowFault| {
             let (code, values) = fault.to_values();
             let code = code.as_str().to_owned();
             Fault { code, values }
         };
-        let allows_edits = job.consent.is_given();
+        let allows_edits = job.obstacles.is_some();
+        let mut fixed = moves.fixed.clone();
+        if !allows_edits {
+            fixed.iter_mut().for_each(|list| list.why.clear());
+        }
         let ready = moves.outdated.iter().filter(|outdated| outdated.is_ready);
         FollowedResolver {
             router: router.to_owned(),
@@ -83,7 +91,7 @@ impl Round {
             allows_edits,
             outdated: ready.flat_map(|outdated| outdated.keys.clone()).collect(),
             may_answer_old: allows_edits && (moves.outdated.is_none() || moves.since.is_some()),
-            fixed: moves.fixed.clone(),
+            fixed,
             disabled: job.disabled,
             ..self.report
         }
@@ -103,6 +111,9 @@ impl Moves {
             self.has_old_copy = true;
             self.returned = Some((plan.outdated.returned.clone(), Instant::now()));
         }
+        if !plan.kept.is_empty() {
+            self.kept = Some((plan.kept.clone(), Instant::now()));
+        }
         self.outdated = Some(plan.outdated.clone());
 
         let to_wire = |FixedNames { place, why, names }| FixedEntries { place, why, names };
@@ -112,22 +123,31 @@ impl Moves {
         }
     }
 
-    /// Forgets the old copies whose data a user has given to the cluster, and all after a while.
+    /// Forgets the old copies whose data a user has given to the cluster, the kept names that have ended, and all after a while.
     pub(super) fn expire(&mut self, hosts: &Projection) {
         self.returned
             .take_if(|(_, read)| read.elapsed() >= OLD_COPY_TIME);
         if let Some((copies, _)) = &mut self.returned {
             copies.retain(|copy| !copy.is_in(hosts));
         }
+
+        self.kept
+            .take_if(|(_, read)| read.elapsed() >= OLD_COPY_TIME);
+        let names = self.kept.iter().flat_map(|(names, _)| names);
+        let mut homes = names.filter_map(|name| Some((name, name.home_in(hosts)?)));
+        self.kept_fault = homes.next().map(|(name, home)| FollowFault::NameStays {
+            name: name.name().to_owned(),
+            home: home.to_string(),
+            more: homes.count(),
+        });
     }
 
     /// When a warning next begins or ends by itself.
     pub(super) fn next_change(&self) -> Option<Instant> {
-        let end = self
-            .returned
-            .as_ref()
-            .map(|(_, read)| *read + OLD_COPY_TIME);
-        self.warning_time().into_iter().chain(end).min()
+        let returned = self.returned.iter().map(|(_, read)| *read);
+        let kept = self.kept.iter().map(|(_, read)| *read);
+        let ends = returned.chain(kept).map(|read| read + OLD_COPY_TIME);
+        ends.chain(self.warning_time()).min()
     }
 
     /// When an outdated entry becomes a warning, if that is still to come.
@@ -172,10 +192,10 @@ impl Moves {
     }
 }
 
-/// How long an entry is outdated before the status says so. The job restarts a resolver at most once in 10 s.
+/// How long an entry is outdated before the status says so.
 const DISABLING_TIME: Duration = Duration::from_secs(30);
 
-/// How long the status names an old copy, for a user who wonders why a typed entry does nothing.
+/// How long the status names an old copy or a kept name, for a user who wonders why an edit does nothing.
 const OLD_COPY_TIME: Duration = Duration::from_mins(10);
 
 /// Beyond this number of warnings, a skipped entry is counted with the last one of its code.

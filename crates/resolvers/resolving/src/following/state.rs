@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_state_that_version_0_9_has_stored_is_read_and_written() {
+    fn the_state_that_version_0_9_has_stored_is_read() {
         let stored = r#"{"begun_with":"01MBFHRQG4BT3ZMXS0HXTFDRH1 ","declined":["tv.home.arpa A 192.168.7.30"],"transient":[]}"#;
         let expected = State {
             begun_with: "01MBFHRQG4BT3ZMXS0HXTFDRH1 ".to_owned(),
@@ -85,7 +85,21 @@ mod tests {
                 ..Memory::default()
             },
         };
-        assert_eq!(serde_json::to_string(&expected).unwrap(), stored);
         assert_eq!(serde_json::from_str::<State>(stored).unwrap(), expected);
+    }
+
+    #[test]
+    fn the_reading_that_version_0_10_has_stored_is_read_and_written() {
+        let stored = r#"{"begun_with":"x ","declined":[],"transient":[],"orphaned_at":[7],"sightings":{
+            "since":{"nas.lan A 10.0.0.8":3,"tv.lan A 10.0.0.7":3},"outdated":["tv.lan A 10.0.0.7"],"given_up":{}}}"#;
+        let state: State = serde_json::from_str(stored).unwrap();
+        let reading = state.memory.reading.as_ref().unwrap();
+        assert_eq!(
+            Vec::from_iter(reading.entries()),
+            ["nas.lan A 10.0.0.8", "tv.lan A 10.0.0.7"]
+        );
+        assert_eq!(Vec::from_iter(reading.outdated()), ["tv.lan A 10.0.0.7"]);
+        let written = serde_json::to_string(&state).unwrap();
+        assert_eq!(serde_json::from_str::<State>(&written).unwrap(), state);
     }
 }

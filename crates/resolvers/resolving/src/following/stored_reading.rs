@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use following::Sightings;
+use following::LastReading;
 use hosts::Owner;
 use node_config::config::Config;
 use node_config::data_dir::FOLLOWING;
@@ -29,12 +29,12 @@ impl StoredReading {
     ///
     /// # Errors
     /// The file cannot be read, or is invalid.
-    pub fn read(&self) -> io::Result<Option<Sightings>> {
+    pub fn read(&self) -> io::Result<Option<LastReading>> {
         let bytes = match fs::read(&self.path) {
             Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(None),
             read => read?,
         };
-        Ok(serde_json::from_slice::<State>(&bytes)?.memory.sightings)
+        Ok(serde_json::from_slice::<State>(&bytes)?.memory.reading)
     }
 
     /// Takes it from the stopped node, which would take the kept names in the resolver's files for edits. Its next start

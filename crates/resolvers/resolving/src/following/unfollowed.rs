@@ -48,18 +48,14 @@ impl Followers {
         let origin = if forgotten.contains(&state::path(&self.directory, &own)) {
             Origin::Following
         } else {
-            Origin::Orphaning
+            Origin::Release
         };
         let mut applied = self.handles.applied.clone();
         loop {
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
             let revision = hosts.revision();
             let owner = own.clone();
-            let find = move || {
-                let rows = hosts.hosts().chain(hosts.records());
-                let owned = rows.filter(|row| row.is_owned_by(&owner));
-                following::release(owned.map(|row| &**row))
-            };
+            let find = move || following::release_all(&hosts, |name| name == owner.as_str());
             let edits = run_blocking(self.handles.work, find).await?;
             let mut is_done = true;
             if !edits.is_empty()

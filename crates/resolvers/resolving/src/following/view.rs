@@ -4,17 +4,18 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use following::{Entries, keys};
-use hosts::{FollowedEntries, HostFields, Owner, ResolverEntries};
+use hosts::{FollowedEntries, HostFields, Owner, RecordSet, ResolverEntries};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-/// The reader gives it the entries, and the writer those of them that are about to be disabled.
+/// The reader gives it the entries, and the writer those of them that are about to be disabled, or to be committed.
 pub(super) struct OwnView {
     owner: Owner,
     view: watch::Sender<ResolverEntries>,
     /// The last complete entries.
     entries: Mutex<Option<Arc<Entries>>>,
     outdated: watch::Sender<Arc<BTreeSet<String>>>,
+    edited: Mutex<BTreeSet<RecordSet>>,
 }
 
 impl OwnView {
@@ -23,7 +24,11 @@ impl OwnView {
         view.send_modify(|entries| {
             entries.followed.get_or_insert_with(|| {
                 let owner = owner.clone();
-                Arc::new(FollowedEntries { owner, rows: None })
+                Arc::new(FollowedEntries {
+                    owner,
+                    rows: None,
+                    edited: BTreeSet::new(),
+                })
             });
         });
         Self {
@@ -31,6 +36,7 @@ impl OwnView {
             view,
             entries: Mutex::default(),
             outdated: watch::Sender::default(),
+            edited: Mutex::default(),
         }
     }
 
@@ -56,12 +62,32 @@ impl OwnView {
         self.outdated.send_replace(Arc::new(outdated.clone()));
     }
 
+    /// The resolver answers only its entries for these names, also without a quorum. It must have loaded them.
+    pub(super) fn set_edited(&self, edited: &BTreeSet<RecordSet>) {
+        let known = self.entries.lock();
+        if *self.edited.lock() == *edited {
+            return;
+        }
+        self.edited.lock().clone_from(edited);
+        if let Some(entries) = &*known {
+            let outdated = Arc::clone(&self.outdated.borrow());
+            self.show(entries, &outdated);
+        }
+    }
+
+    /// Ends [`Self::set_edited`] for the names that are no longer `edited`.
+    pub(super) fn retain_edited(&self, edited: &BTreeSet<RecordSet>) {
+        let retained = &*self.edited.lock() & edited;
+        self.set_edited(&retained);
+    }
+
     fn show(&self, entries: &Entries, outdated: &BTreeSet<String>) {
         let stays = |row: &&HostFields| !keys(row).all(|key| outdated.contains(&key));
         let rows = entries.rows.iter().map(|entry| &entry.fields);
         let followed = Some(Arc::new(FollowedEntries {
             owner: self.owner.clone(),
             rows: Some(rows.filter(stays).cloned().collect()),
+            edited: self.edited.lock().clone(),
         }));
         self.view.send_if_modified(|view| {
             let is_new = view.followed != followed;

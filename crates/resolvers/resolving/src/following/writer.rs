@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
 use findings::faults::following::FollowFault;
-use following::{Entries, Follower, Memory, Occasion, Plan, Transient};
+use following::{Entries, Follower, Memory, Obstacles, Occasion, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
 use hosts::{Owner, Projection};
@@ -21,7 +21,7 @@ use tokio::task::JoinError;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::due::{DueCheck, NotLoaded};
-use super::readings::{JobState, Reading, Readings};
+use super::readings::{JobState, Provenance, Reading, Readings};
 use super::report::{Moves, Round};
 use super::state::{self, State};
 use super::view::OwnView;
@@ -84,6 +84,8 @@ impl Followers {
             state: None,
             has_request: false,
             lost_at_boot: Transient::new(),
+            has_saved: false,
+            at_start: Some(Arc::clone(&self.handles.applied.borrow().projection)),
             view: Arc::clone(&readings.view),
             job: readings.job.subscribe(),
             moves: Moves::default(),
@@ -102,6 +104,10 @@ struct Writer {
     has_request: bool,
     /// The transient rows of the stored state that no reading of this process has had.
     lost_at_boot: Transient,
+    /// The hosts as the node had them at its start, until the edits from before are noted.
+    at_start: Option<Arc<Projection>>,
+    /// Whether the last round has changed the stored reading, against which the next plan can differ.
+    has_saved: bool,
     check: DueCheck,
     view: Arc<OwnView>,
     job: watch::Receiver<JobState>,
@@ -137,14 +143,13 @@ impl Writer {
             let reading = readings.borrow_and_update().clone();
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
             self.job.mark_unchanged();
-            self.moves.expire(&hosts);
             let mut round = Round::default();
             round.faults.extend(reading.gap.clone());
             if let Some(path) = reading.unloaded.clone() {
                 round.faults.push(FollowFault::NotLoaded { path });
             }
 
-            match self.round(&reading, hosts, &mut round).await {
+            match self.round(&reading, Arc::clone(&hosts), &mut round).await {
                 Ok(()) => delayed_since = None,
                 Err(Delay::Thread(cause)) => return Err(cause),
                 // A restart of the resolver, an election or a race with another writer needs no warning.
@@ -155,10 +160,14 @@ impl Writer {
                     }
                 }
             }
+            self.moves.expire(&hosts);
             let next_change = self.moves.next_change();
             self.report(round);
 
             sleep(PAUSE).await;
+            if std::mem::take(&mut self.has_saved) {
+                continue;
+            }
             let retry = async {
                 match (delayed_since, next_change) {
                     (Some(since), _) => sleep(since.elapsed().min(RETRY_PAUSE_MAX)).await,
@@ -189,7 +198,7 @@ impl Writer {
             }
             return Ok(());
         };
-        let state = self.state().await?;
+        let mut state = self.state().await?;
         if !self.lost_at_boot.is_empty() {
             self.lost_at_boot = &self.lost_at_boot - &entries.keys();
         }
@@ -197,10 +206,22 @@ impl Writer {
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let begun_with = self.target.identity_in(&lineage.to_string());
         let is_replaced = self.is_replaced(&state, &begun_with, reading);
-        let occasion = self.occasion(&state, is_replaced);
+        let occasion = self.occasion(is_replaced, reading.provenance);
         let mut memory = state.memory.clone();
-        if is_replaced {
-            memory.sightings = None;
+        if occasion == Occasion::Request && is_replaced {
+            memory.reading = None;
+        }
+
+        // An earlier state would contradict the entries that this node has committed.
+        if !is_replaced && let Some(stored) = &mut memory.reading {
+            self.at_start
+                .take_if(|known| known.revision().get() < stored.revision);
+            if hosts.revision().get() < stored.revision {
+                hosts = self.newest().await?;
+            }
+            if hosts.revision().get() < stored.revision {
+                stored.doubt();
+            }
         }
         // A stand-in notes unchanged entries without a quorum, so that later deletions count.
         let is_routine = occasion == Occasion::Reading || self.target.has_stand_in();
@@ -213,51 +234,88 @@ impl Writer {
         round.describe(&plan);
         round.report.revision = hosts.revision().get();
         self.note(&plan, reading.is_confirmed);
-        let is_idle = is_routine && plan.edits.is_empty();
-        if !is_idle || plan.dates_entries {
-            if !is_idle && !self.check.is_due(&plan, reading, occasion).await? {
+        if !is_routine || !plan.edits.is_empty() {
+            // An edit is made when the resolver loads it. From then on, it loses to a change elsewhere.
+            let is_due = self.check.is_due(&plan, reading, occasion).await;
+            let is_made = matches!(is_due, Ok(true)) || self.at_start.is_some();
+            if occasion == Occasion::Reading && is_made {
+                memory = plan.interim.clone();
+                state.memory = memory.clone();
+                self.save(&state).await?;
+            }
+            self.at_start = None;
+            if !is_due? {
                 return Ok(());
             }
-            let newest = self.node.reads.linearizable(Instant::now() + READ_TIME);
-            let newest = Arc::clone(&newest.await?.projection);
+            self.view.set_edited(&plan.edited);
+            let newest = self.newest().await?;
             if newest.revision() != hosts.revision() {
                 hosts = newest;
                 plan = self
                     .plan(entries, settled, &hosts, &memory, occasion)
                     .await?;
+                self.note(&plan, reading.is_confirmed);
                 if !self.check.is_due(&plan, reading, occasion).await? {
                     return Ok(());
                 }
             }
         }
+        self.at_start = None;
+        if plan.forgets_outdated {
+            self.check.check_running().await?;
+        }
 
         let is_current = plan.edits.is_empty() && plan.held.is_none();
+        let origin = plan.origin();
+        let mut revision = hosts.revision();
+        round.report.revision = revision.get();
         if !plan.edits.is_empty() {
             let owner = &self.target.owner;
-            self.node
-                .commit(owner, plan.origin(), plan.edits, hosts.revision())
+            revision = self
+                .node
+                .commit(owner, origin, plan.edits, revision)
                 .await?;
         }
-        round.report.revision = hosts.revision().get();
         round.report.is_current = is_current;
+
+        let mut next = State {
+            memory: plan.memory,
+            ..state
+        };
+        if !plan.is_preparation {
+            next.begun_with = begun_with;
+            next.restored_at.clone_from(&reading.restored_at);
+        }
+        if (!is_current || next.memory != memory)
+            && let Some(stored) = &mut next.memory.reading
+        {
+            stored.revision = revision.get();
+        }
+        self.save(&next).await?;
         if plan.is_preparation {
             return Ok(());
         }
-
-        let next = State {
-            begun_with,
-            restored_at: reading.restored_at.clone(),
-            memory: plan.memory,
-        };
-        if next != state {
-            self.file.save(next.clone()).await??;
-            self.state = Some(next);
-        }
+        self.node.note_round(reading);
         self.end_request().await
+    }
+
+    async fn newest(&self) -> Result<Arc<Projection>, Delay> {
+        let newest = self.node.reads.linearizable(Instant::now() + READ_TIME);
+        Ok(Arc::clone(&newest.await?.projection))
+    }
+
+    async fn save(&mut self, state: &State) -> Result<(), Delay> {
+        if self.state.as_ref() != Some(state) {
+            self.file.save(state.clone()).await??;
+            self.state = Some(state.clone());
+            self.has_saved = true;
+        }
+        Ok(())
     }
 
     fn note(&mut self, plan: &Plan, is_settled: bool) {
         self.moves.note(plan, is_settled);
+        self.view.retain_edited(&plan.edited);
         if plan.outdated.is_ready {
             self.view.set_outdated(&plan.outdated.keys);
         } else {
@@ -276,15 +334,13 @@ impl Writer {
         is_restored || (state.begun_with != begun_with && !is_recovered)
     }
 
-    fn occasion(&self, state: &State, is_replaced: bool) -> Occasion {
-        if self.has_request {
-            Occasion::Request
-        } else if state.begun_with.is_empty() && !self.target.has_stand_in() {
-            Occasion::NoMemory
-        } else if is_replaced {
-            Occasion::Replacement
-        } else {
-            Occasion::Reading
+    const fn occasion(&self, is_replaced: bool, provenance: Provenance) -> Occasion {
+        match provenance {
+            _ if self.has_request => Occasion::Request,
+            _ if is_replaced => Occasion::Restore,
+            Provenance::Restored => Occasion::Restore,
+            Provenance::Synced => Occasion::Sync,
+            Provenance::Edited => Occasion::Reading,
         }
     }
 
@@ -302,13 +358,16 @@ impl Writer {
         let site = self.target.site.clone();
         let memory = memory.clone();
         let lost_at_boot = self.lost_at_boot.clone();
-        let consent = self.job.borrow().consent.clone();
+        let obstacles = self.job.borrow().obstacles.clone();
+        let obstacles = obstacles.unwrap_or_else(Obstacles::read_only);
+        let known = self.at_start.clone();
         let node_addresses = node_addresses(&self.node.handles);
         let plan = move || {
             let follower = Follower {
                 owner: &owner,
                 site: site.as_ref(),
-                consent: &consent,
+                obstacles: &obstacles,
+                known: known.as_deref(),
                 occasion,
                 is_settled,
                 memory: &memory,

@@ -283,6 +283,7 @@ mod tests {
             )
         };
         let followed = FollowedEntries {
+            edited: Default::default(),
             owner: Owner::of_resolver("attic"),
             rows: Some(vec![
                 host("cam.lan", 1, "02:00:00:00:00:01"),

@@ -5,7 +5,7 @@ use dns::compare::is_blocked;
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
 use dnsmasq::{PathOption, SYSTEM_HOSTS, Settings, Switch, resolv_conf};
-use futures::future::try_join5;
+use futures::future::{try_join, try_join5};
 use hosts::{Hostname, Names, RecordType, sort};
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
@@ -63,7 +63,10 @@ impl ResolverCheck {
             self.watch_files(machine, &files_read),
             self.watch_lan(machine),
             self.watch_steps(machine),
-            self.watch_unshared(machine, &files_read),
+            try_join(
+                self.watch_unshared(machine, &files_read),
+                self.watch_runtime_names(machine),
+            ),
         )
         .await
         .map(drop)

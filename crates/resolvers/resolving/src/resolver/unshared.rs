@@ -107,14 +107,17 @@ impl ResolverCheck {
             if is_known {
                 faults = entries.faults(&exempt, view.visible());
             }
-            (entries.unshared(&exempt, &view), machine_names, faults)
+            let names = entries.unshared(&exempt, &view);
+            let files = entries.movable_files(&applied.projection);
+            (names, machine_names, faults, files)
         };
 
-        let (names, machine_names, faults) = run_blocking(comparer.work, find).await?;
+        let (names, machine_names, faults, files) = run_blocking(comparer.work, find).await?;
         self.state.send_modify(|state| {
             state.unmigrated_names = names;
             state.machine_names = machine_names;
             state.entry_faults = faults;
+            state.movable_files = files;
             state.has_unread_names = has_unread_names;
         });
         Ok(())

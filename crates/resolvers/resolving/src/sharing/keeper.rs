@@ -18,14 +18,20 @@ use shared_list::{
 use tokio::time::Instant;
 
 use super::adapter::ListAdapter;
+use super::provenance::MarkerLink;
 use super::replaced::ReplacedRows;
 use super::store::{State, Store};
+use crate::following::readings::Provenance;
 
 /// One list with its state.
 pub(super) struct Keeper<L> {
     pub(super) list: L,
     store: Store,
     pub(super) author: Actor,
+    /// To the follower of the same resolver.
+    pub(super) markers: MarkerLink,
+    /// Since when the list has an older or a foreign marker.
+    copied_at: Option<Instant>,
     state: State,
     reading: Reading,
     /// The rows of that reading, once they were asked for.
@@ -81,6 +87,8 @@ impl<L: ListAdapter> Keeper<L> {
             list,
             store,
             author: L::author(node),
+            markers: MarkerLink::default(),
+            copied_at: None,
             state: State {
                 cluster,
                 ..State::default()
@@ -111,6 +119,10 @@ impl<L: ListAdapter> Keeper<L> {
         self.failure.take_if(|failure| now >= failure.until);
         self.follow(hosts);
         self.attempt(now, |keeper| keeper.read_list(hosts, now));
+        // The follower waits for this, and the calls to the cluster can take long.
+        if !self.markers.has_keeper() {
+            self.publish_series();
+        }
 
         let merge = &self.state.merge;
         let has_refusals = !merge.queue().is_empty() || !self.refusals.is_empty();
@@ -143,7 +155,8 @@ impl<L: ListAdapter> Keeper<L> {
         }
 
         self.has_new_exceptions |= reading.exceptions != self.reading.exceptions;
-        if reading.list != self.reading.list {
+        if reading.list != self.reading.list || reading.other_entries != self.reading.other_entries
+        {
             self.renewal_from = Some(now + RENEWAL_PAUSE);
         }
         self.reading = reading;
@@ -161,6 +174,13 @@ impl<L: ListAdapter> Keeper<L> {
         }
         if merge.queue().is_empty() {
             self.refusals.clear();
+        }
+        let markers = &self.reading.list.markers;
+        let provenance = merge.series().map(|own| Provenance::of(markers, own));
+        if provenance.unwrap_or_default() == Provenance::Edited {
+            self.copied_at = None;
+        } else {
+            self.copied_at.get_or_insert(now);
         }
         self.follow(hosts);
         self.store.save(&self.state)
@@ -267,9 +287,11 @@ impl<L: ListAdapter> Keeper<L> {
         if self.renewal_from.take_if(|from| now >= *from).is_some() && self.awaits_renewal {
             self.is_at_rest = false;
         }
-        if !self.is_at_rest && self.has_caught_up() && self.list.is_quiet(now) {
+        let may_write = self.list.is_quiet(now) && !self.keeps_marker(now);
+        if !self.is_at_rest && self.has_caught_up() && may_write {
             self.attempt(now, |keeper| keeper.write_list(hosts, random, now));
         }
+        self.publish_series();
         self.undone_deletion
             .take_if(|shown| now >= shown.until || !self.returned.is_subset(&self.listed));
         if self.is_at_rest {
@@ -284,6 +306,28 @@ impl<L: ListAdapter> Keeper<L> {
         self.replaced
             .review(&self.store, hosts, &self.listed, is_settled);
         self.report()
+    }
+
+    /// Whether the marker of a restore or a sync stays for the follower, which would otherwise take its entries for edits.
+    fn keeps_marker(&self, now: Instant) -> bool {
+        self.copied_at
+            .is_some_and(|at| now < at + FOLLOWER_WAIT_MAX)
+            && self.markers.is_awaited(&self.reading.list.markers)
+    }
+
+    /// A list that is locked or too large gets no marker, so a missing one shows no sync.
+    fn publish_series(&self) {
+        let fault = self.failure.as_ref().map(|failure| &failure.fault);
+        let is_unmarked = self.listed.len() > ENTRIES_MAX
+            || matches!(
+                fault,
+                Some(ListFault::Locked { .. } | ListFault::TooLarge { .. })
+            );
+        if is_unmarked {
+            self.markers.publish(None);
+        } else {
+            self.markers.publish(self.state.merge.series().cloned());
+        }
     }
 
     /// The edits that the cluster has failed to take. With a quorum there are none, so an edit costs the resolver one reload.
@@ -511,6 +555,9 @@ const QUEUE_MAX: usize = 2 * READ_ENTRIES_MAX;
 
 /// Longer than a person pauses between two edits. Until the renewal, a backup with the present marker counts as an edit.
 const RENEWAL_PAUSE: Duration = Duration::from_mins(1);
+
+/// A follower with a quorum needs about 3 s. Until the write, the list has the outdated rows of its copy.
+const FOLLOWER_WAIT_MAX: Duration = Duration::from_secs(10);
 
 const RETRY: Duration = Duration::from_secs(2);
 const UNDONE_DELETION_SHOWN: Duration = Duration::from_secs(24 * 60 * 60);

@@ -10,9 +10,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use findings::ListFault;
-use hosts::{Address, Projection};
+use hosts::{Address, Projection, hex, sha256};
 use hosts_formats::is_local_name;
-use pihole::{ComposeVariable, Document, HOSTS, Lock, Variables, rows};
+use pihole::{
+    CNAME_RECORDS, ComposeVariable, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, Lock, Variables,
+    rows,
+};
 use publish::container::Directory;
 use shared_list::{ENTRIES_MAX, Entries, Entry, List, Marker, Reading};
 use tokio::time::Instant;
@@ -30,6 +33,8 @@ pub(super) struct PiholeList {
     rows: Vec<String>,
     /// Whether `generated` has these rows, too.
     is_loaded: bool,
+    /// The [`Reading::other_entries`] in `settings`.
+    other_entries: String,
     /// The rows of the last write, until Pi-hole has loaded or overwritten them.
     written: Option<Vec<String>>,
     /// When the last write was first seen loaded. The hooks signal Pi-hole then.
@@ -121,6 +126,7 @@ impl PiholeList {
             settings: WatchedFile::default(),
             generated: WatchedFile::default(),
             rows: Vec::new(),
+            other_entries: String::new(),
             is_loaded: false,
             written: None,
             loaded_at: None,
@@ -135,9 +141,7 @@ impl PiholeList {
         let directory =
             Directory::open(&self.directory).map_err(|cause| self.failed("read", cause))?;
         // Pi-hole writes this file last.
-        let generated = directory
-            .existing("hosts")
-            .and_then(|hosts| hosts.file("custom.list"));
+        let generated = open_generated(&directory);
         let is_generated = match generated.and_then(|file| self.generated.update(file)) {
             Ok(former) => former.is_some(),
             Err(cause) if cause.kind() == ErrorKind::NotFound => false,
@@ -151,7 +155,12 @@ impl PiholeList {
             return Ok(false);
         }
 
-        self.rows = self.unlocked_rows()?;
+        let document = self.document()?;
+        let rows = self.unlocked_rows(&document)?;
+        let other_entries = digest_of_entries(&document);
+        drop(document);
+        self.rows = rows;
+        self.other_entries = other_entries;
         self.is_loaded = rows::are_loaded(&self.rows, &self.generated.text);
         let is_own = self.written.as_ref() == Some(&self.rows);
         if !is_own && former.is_some_and(|text| text != self.settings.text) {
@@ -161,8 +170,7 @@ impl PiholeList {
         Ok(true)
     }
 
-    fn unlocked_rows(&self) -> Result<Vec<String>, ListFault> {
-        let document = self.document()?;
+    fn unlocked_rows(&self, document: &Document<'_>) -> Result<Vec<String>, ListFault> {
         document
             .check_list(HOSTS)
             .map_err(|cause| self.failed("read", cause))?;
@@ -177,17 +185,17 @@ impl PiholeList {
     }
 
     fn reading(&self) -> Reading {
-        let mut reading = Reading::default();
+        let mut reading = Reading {
+            other_entries: self.other_entries.clone(),
+            ..Reading::default()
+        };
         for row in &self.rows {
-            if let Some((cluster, token)) = rows::marker(row) {
+            if let Some(marker) = marker_in(row) {
                 // Pi-hole appends, so a node has already seen the rows above its marker. It has taken all but the local ones.
-                if cluster == self.cluster {
+                if marker.cluster == self.cluster {
                     reading.maybe_new.retain(|entry| is_local_name(&entry.name));
                 }
-                reading.list.markers.insert(Marker {
-                    cluster: cluster.to_owned(),
-                    token: token.to_owned(),
-                });
+                reading.list.markers.insert(marker);
             }
             let mut first_name = None;
             for (address, name) in rows::pairs(row) {
@@ -239,6 +247,29 @@ impl PiholeList {
     }
 }
 
+/// The marker that a row of the list is.
+pub(super) fn marker_in(row: &str) -> Option<Marker> {
+    let (cluster, token) = rows::marker(row)?;
+    Some(Marker {
+        cluster: cluster.to_owned(),
+        token: token.to_owned(),
+    })
+}
+
+/// Opens the hosts file that Pi-hole generates from its list.
+pub(super) fn open_generated(pihole: &Directory) -> io::Result<(File, Metadata)> {
+    pihole.existing("hosts")?.file("custom.list")
+}
+
+/// The digest of the settings with entries that a follower reads; empty without any.
+fn digest_of_entries(document: &Document<'_>) -> String {
+    let lists = [CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES].map(|key| document.list(key).join("\n"));
+    if lists.iter().all(String::is_empty) {
+        return String::new();
+    }
+    hex(&sha256(lists.join("\0").as_bytes()))
+}
+
 fn has_other_reverse_name(row: &str, hosts: &Projection) -> bool {
     let Some((ip, name)) = rows::pairs(row).into_iter().next() else {
         return false;
@@ -257,15 +288,15 @@ fn locked(lock: Lock) -> ListFault {
 
 /// A file that is read again when its metadata changes.
 #[derive(Default)]
-struct WatchedFile {
+pub(super) struct WatchedFile {
     /// Inode, size and time of modification.
     version: Option<(u64, u64, i64, i64)>,
-    text: String,
+    pub(super) text: String,
 }
 
 impl WatchedFile {
     /// Returns the former text if it has read the file.
-    fn update(&mut self, (file, found): (File, Metadata)) -> io::Result<Option<String>> {
+    pub(super) fn update(&mut self, (file, found): (File, Metadata)) -> io::Result<Option<String>> {
         let version = Some((found.ino(), found.len(), found.mtime(), found.mtime_nsec()));
         if version == self.version {
             return Ok(None);
@@ -281,7 +312,7 @@ impl WatchedFile {
     }
 }
 
-const SETTINGS: &str = "pihole.toml";
+pub(super) const SETTINGS: &str = "pihole.toml";
 pub(super) const GENERATED: &str = "hosts/custom.list";
 
 /// Pi-hole can drop an edit that arrives while it loads our write, and tools send their edits in bursts.

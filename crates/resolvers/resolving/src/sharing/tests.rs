@@ -1,5 +1,7 @@
 //! The rounds of a node on real files, beside an imitated Pi-hole and leader. The test sets the time.
 
+mod lease_rows;
+mod provenance;
 mod restores;
 mod rewrites;
 

@@ -1,8 +1,7 @@
-//! The followed names of an imported file. They are taken over before the report advises removing their entries (ADR 86).
+//! The followed names of an imported file. The report must not advise deleting their entries, which would delete them.
 
-use client::output::Output;
-use client::{Client, Release, RequestKey};
-use hosts::{Command, ConflictMode, ImportRow, RecordName, counted};
+use client::Client;
+use hosts::{Command, ConflictMode, ImportRow, RecordName};
 use hosts_formats::{FileFormat, Invalid, parse};
 use importers::{Content, Take};
 use reports::failure::{Failure, reasons};
@@ -43,28 +42,31 @@ pub(super) fn command_of(content: &Content, mode: ConflictMode) -> Option<Comman
     })
 }
 
-/// Releases the followed rows with these names. That is never staged: a session does not outlast their entries.
-pub(super) async fn take_over(
+/// The note for a file with some of these `names` that live in a resolver; `None` for any other file.
+pub(super) async fn note_on_entries(
     names: &BTreeSet<RecordName>,
     client: &mut Client,
-    output: &Output,
-) -> Result<(), Failure> {
+) -> Option<String> {
     if names.is_empty() {
-        return Ok(());
+        return None;
     }
+    // A session does not outlast the entries, so only the committed rows count.
     client.enter(None);
-    let key = RequestKey::random()?;
-    let released = client.release(Release::Names(names), &key).await;
-    let released = released.map_err(|failure| {
-        failure.hint(
-            "the file is imported, but its names may still follow a resolver: keep its entries, and run the command again",
-        )
-    })?;
-    if let Some(source) = released.value.iter().find_map(|row| row.followed_from()) {
-        output.note(&format!(
-            "note: the cluster has taken over {} from {source}, and follows its edits of them no longer",
-            counted(released.value.len(), "name")
-        ));
-    }
-    Ok(())
+    let rows = match client.followed_rows().await {
+        Ok(rows) => rows.value,
+        Err(failure) => {
+            return Some(format!(
+                "warning: cannot tell whether names of this file live in a resolver ({}): delete no entry yet, and import the file again",
+                failure.message
+            ));
+        }
+    };
+    let row = rows
+        .iter()
+        .find(|row| row.record_sets().any(|set| names.contains(&set.name)))?;
+    Some(format!(
+        "note: {} lives in {}: keep the entries there, because deleting one deletes its name",
+        row.name(),
+        row.followed_from()?
+    ))
 }

@@ -120,6 +120,20 @@ fn an_unread_source_is_a_warning_if_another_resolver_lacks_it() {
 }
 
 #[test]
+fn a_name_of_a_running_unbound_is_a_warning_until_each_resolver_has_it() {
+    let mut survey = survey(|_| ());
+    own_entries(&mut survey, 2, &[]);
+    node(&mut survey, 1).following.push(Default::default());
+    let mut codes_after_adding = |id| {
+        let check = node(&mut survey, id).resolver.get_or_insert_default();
+        check.runtime_names.push("vm1.lan".to_owned());
+        Vec::from_iter(survey.problems().iter().map(|problem| problem.code))
+    };
+    assert_eq!(codes_after_adding(1), [Code::FollowUnsupported]);
+    assert_eq!(codes_after_adding(2), []);
+}
+
+#[test]
 fn a_machine_without_a_resolver_has_none_to_check() {
     let survey = survey(|survey| {
         own_entries(survey, 1, &[]);

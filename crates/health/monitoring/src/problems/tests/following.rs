@@ -73,21 +73,6 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        code: Code::FollowRemoved,
-        cause: |s| {
-            report(
-                s,
-                "",
-                Code::FollowRemoved,
-                &["nas.lan", "/etc/hosts:4", "0"],
-            )
-        },
-        verdict: "healthy",
-        explanation: "all 3 nodes answer; only the resolver on n2 has nas.lan (/etc/hosts:4), because a user has removed it from the cluster: delete \
-            the entry, or add the name to the cluster again",
-        alarms: &[],
-    },
-    Row {
         code: Code::FollowOutdated,
         cause: |s| {
             let values = ["nas.lan", "/etc/hosts:4", "0", "its file is read-only"];
@@ -110,7 +95,18 @@ pub(super) const ROWS: &[Row] = &[
         },
         verdict: "healthy",
         explanation: "all 3 nodes answer; the cluster has ignored an old copy of nas.lan (/etc/hosts:4) in the resolver on n2, because an edit elsewhere has \
-            replaced or deleted its data: if you meant that entry, set the name by command or in the web UI",
+            replaced or deleted its data: if you meant that entry, enable it or type it again",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowNameStays,
+        cause: |s| {
+            let values = ["nas.lan", "the resolver on n1", "0"];
+            report(s, "", Code::FollowNameStays, &values);
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver on n2 has lost its entry for nas.lan, but the name stays, because it lives in the resolver \
+            on n1: to end the name, delete it there",
         alarms: &[],
     },
     Row {

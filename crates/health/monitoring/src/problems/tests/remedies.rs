@@ -124,7 +124,7 @@ fn each_problem_with_a_command_has_a_test_that_runs_it() {
     let tests = [
         include_str!("../../../../../../tests/system/remedies.rs"),
         include_str!("../../../../../../tests/system/dns_connect/pihole.rs"),
-        include_str!("../../../../../../tests/system/following/way_back.rs"),
+        include_str!("../../../../../../tests/system/following/two_sources.rs"),
         include_str!("../../../../../../tests/system/vip/scenarios.rs"),
         include_str!("../../../../../../tests/system/vip/scenarios/upstream.rs"),
     ];

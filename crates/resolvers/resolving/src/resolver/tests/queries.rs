@@ -28,6 +28,7 @@ async fn a_resolver_with_only_followed_hosts_is_asked_for_one_of_them() {
 
         let row = |name| HostFields::parse_record(name, "A", "10.0.0.8").unwrap();
         let followed = hosts::FollowedEntries {
+            edited: Default::default(),
             owner: hosts::Owner::of_resolver("attic"),
             rows: Some(vec![row("unloaded.lan"), row("nas.lan")]),
         };
@@ -198,6 +199,7 @@ async fn a_followed_resolver_is_asked_for_its_public_domains() {
 
         let host = HostFields::parse_record("example.com", "A", "10.0.0.8").unwrap();
         let followed = hosts::FollowedEntries {
+            edited: Default::default(),
             owner: hosts::Owner::of_resolver("attic"),
             rows: Some(vec![host]),
         };

@@ -1,4 +1,4 @@
-//! Who gives the consent to edits, and what a machine with outdated entries does at a virtual IP.
+//! Which commands end read-only following, and what a machine with outdated entries does at a virtual IP.
 
 use super::setup::{join, typed};
 use super::{addresses, deploy, form, machine, until_addresses, until_problem, with_dnsmasq};
@@ -9,13 +9,13 @@ use crate::support::{Switch, wait_for};
 const VIP: &str = "192.168.1.53";
 
 #[test]
-fn a_first_run_gives_consent_and_a_later_one_only_with_its_option() {
+fn a_first_run_allows_edits_and_a_later_one_only_with_its_option() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     form(&a, &[]);
     let follow = |flags: &str| a.json(&format!("router-hosts dns follow {flags}"));
     assert_eq!(follow("")["allows_edits"], true);
-    assert!(has_consent(&a));
+    assert!(allows_edits(&a));
 
     assert_eq!(
         follow("--entries read-only --if-not-exists")["changed"],
@@ -24,30 +24,30 @@ fn a_first_run_gives_consent_and_a_later_one_only_with_its_option() {
     assert_eq!(follow("--yes")["allows_edits"], false);
     let shown = typed(&a, "router-hosts dns follow", "");
     assert!(shown.contains("dns follow --entries follow"), "{shown}");
-    assert!(!has_consent(&a));
+    assert!(!allows_edits(&a));
 
     assert_eq!(follow("--entries follow --if-not-exists")["changed"], true);
     assert_eq!(follow("--entries follow --if-not-exists")["changed"], false);
     assert_eq!(follow("")["allows_edits"], true);
-    assert!(has_consent(&a));
+    assert!(allows_edits(&a));
 
     follow("--off");
-    assert!(!has_consent(&a));
+    assert!(!allows_edits(&a));
     let shown = typed(&a, "router-hosts dns follow", "\n");
     assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
     assert!(shown.contains("its old entry is disabled"), "{shown}");
-    assert!(has_consent(&a));
+    assert!(allows_edits(&a));
 }
 
 #[test]
-fn a_repeated_setup_gives_consent_only_with_its_flag() {
+fn a_repeated_setup_allows_edits_only_with_its_flag() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     typed(&a, "router-hosts init --entries read-only", "\n\n");
-    assert!(!has_consent(&a));
+    assert!(!allows_edits(&a));
     let init = "router-hosts init --if-not-exists --entries follow";
     assert_eq!(a.json(init)["changed"], true);
-    assert!(has_consent(&a));
+    assert!(allows_edits(&a));
     assert_eq!(a.json(init)["changed"], false);
 }
 
@@ -90,7 +90,7 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
     assert_eq!(addresses(&a, "nas.lan"), "");
 
     // No job can edit this file.
-    b.run("router-hosts host take-over radio.lan; router-hosts host delete radio.lan");
+    b.run("router-hosts host delete radio.lan --move");
     until_problem(&a, "FOLLOW_OUTDATED", "/etc/fixed");
     until_holder(&b);
 
@@ -137,7 +137,7 @@ fn without_a_preference_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_ho
 
 /// Whether the node has the key. Its job is installed just then.
 #[track_caller]
-pub(super) fn has_consent(machine: &Machine) -> bool {
+pub(super) fn allows_edits(machine: &Machine) -> bool {
     let has_key = machine
         .run("cat /etc/router-hosts/node.toml")
         .contains("\nallow_edits = true");

@@ -1,0 +1,101 @@
+//! The tag of a name that was also typed in another resolver than its home. That resolver inherits the name.
+
+use std::collections::BTreeSet;
+
+use hosts::{Host, HostEdit, Owner, Projection, Tag, Tags};
+
+use crate::edits::retag;
+use crate::keys::EntryName;
+use crate::last_edit::LastEdits;
+use crate::plan::Follower;
+
+/// `tags` with those of the heirs of `row`, apart from `owner`.
+pub(crate) fn with_heirs(tags: Tags, row: &Host, owner: &Owner) -> Tags {
+    let own = owner.also_tag();
+    with(tags, row.also_in().filter(|tag| **tag != own).cloned())
+}
+
+/// The edit by which `owner` leaves `row` to its heirs, if it has some.
+pub(crate) fn bequest(row: &Host, owner: &Owner) -> Option<HostEdit> {
+    let plain = row.tags_without_owner();
+    let tags = with_heirs(plain.clone(), row, owner);
+    (tags != plain).then(|| retag(row, tags))
+}
+
+/// The edit that releases `row` from its resolver, so that only `owner` takes it.
+pub(crate) fn reserve(row: &Host, owner: &Owner) -> HostEdit {
+    retag(row, with(row.tags_without_owner(), [owner.also_tag()]))
+}
+
+/// The edits that give the tag of `owner` to the rows of other resolvers that were `typed` here, and take it from each row
+/// that none of the `live` names equals. A row that the `last` edits still have to change stays reserved.
+pub(crate) fn tag_edits(
+    live: &[&EntryName<'_>],
+    typed: &BTreeSet<String>,
+    last: &LastEdits<'_>,
+    hosts: &Projection,
+    follower: Follower<'_>,
+) -> Vec<HostEdit> {
+    let owner = follower.owner;
+    let reserved = last.typed.iter().flat_map(|typed| &typed.rows);
+    let mut kept = BTreeSet::from_iter(reserved.map(|row| row.id));
+    let mut wanted = BTreeSet::new();
+    for name in live {
+        let is_equal = |row: &&Host| {
+            let is_elsewhere = row.followed_from().is_some() && !row.is_owned_by(owner);
+            is_elsewhere && row.hostname == name.set.name.hostname && name.equals(row)
+        };
+        let rows = hosts.stored_at(&name.set.name).into_iter();
+        for row in rows.map(|row| &**row).filter(is_equal) {
+            kept.insert(row.id);
+            wanted.extend(typed.contains(&name.key).then_some(row.id));
+        }
+    }
+
+    let own = owner.also_tag();
+    let mut edits = Vec::new();
+    for row in hosts.hosts().chain(hosts.records()) {
+        let is_lost = row.is_also_in(owner) && !kept.contains(&row.id);
+        let tags = if is_lost && follower.is_settled {
+            without(row, |tag| *tag == own)
+        } else if wanted.contains(&row.id) {
+            with(row.tags.clone(), [own.clone()])
+        } else {
+            continue;
+        };
+        if tags != row.tags {
+            edits.push(retag(row, tags));
+        }
+    }
+    edits
+}
+
+/// The edits that take all rows from the resolvers that `is_gone` selects, as their home and as an heir.
+pub fn release_all(hosts: &Projection, is_gone: impl Fn(&str) -> bool) -> Vec<HostEdit> {
+    let mut edits = Vec::new();
+    for row in hosts.hosts().chain(hosts.records()) {
+        let is_gone_heir = |tag: &Tag| tag.also_in().is_some_and(&is_gone);
+        if row.followed_from().is_some() && row.applied_by().is_some_and(&is_gone) {
+            edits.push(retag(row, row.tags_without_owner()));
+        } else if row.tags.iter().any(is_gone_heir) {
+            edits.push(retag(row, without(row, is_gone_heir)));
+        }
+    }
+    edits
+}
+
+/// A row with the maximum of tags gets no further one.
+fn with(tags: Tags, further: impl IntoIterator<Item = Tag>) -> Tags {
+    let mut all = tags.as_slice().to_vec();
+    all.extend(
+        further
+            .into_iter()
+            .filter(|tag| !tags.as_slice().contains(tag)),
+    );
+    Tags::new(all).unwrap_or(tags)
+}
+
+fn without(row: &Host, is_dropped: impl Fn(&Tag) -> bool) -> Tags {
+    let kept = row.tags.iter().filter(|tag| !is_dropped(tag)).cloned();
+    Tags::new(kept.collect()).expect("the list has not grown")
+}
