@@ -499,7 +499,7 @@ impl House {
 
     /// Whether a warning is right in a house without a fault.
     fn is_expected(&self, warning: &Value) -> bool {
-        self.is_about_waiting(&warning["text"]) || self.is_about_old_copy(warning)
+        self.is_about_waiting(&warning["text"]) || self.is_true_notice(warning)
     }
 
     fn is_about_waiting(&self, text: &Value) -> bool {

@@ -14,7 +14,7 @@ function end_section() {
     split("", option)
 }
 
-{ gsub(/'/, "") }
+{ sub(/(^|[ \t])#.*/, ""); gsub(/'/, "") }
 $1 == "config" { end_section(); kind = $2 }
 $1 == "list" && $2 == "address" { emit("options", "address=" $3) }
 $1 == "option" { key = $2; $1 = $2 = ""; option[key] = substr($0, 3) }

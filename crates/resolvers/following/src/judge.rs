@@ -124,9 +124,10 @@ where
             Age::Old if rows.is_empty() || must_wait => Verdict::Ordinary,
             // A static lease for the address of its name contradicts nothing.
             Age::Old
-                if rows
-                    .iter()
-                    .any(|row| row.data == entry.data && row.mac.is_none()) =>
+                if entry.mac.is_some()
+                    && rows
+                        .iter()
+                        .any(|row| row.data == entry.data && row.mac.is_none()) =>
             {
                 Verdict::Ordinary
             }
@@ -285,7 +286,9 @@ where
             .removed_by_anyone
             .get_or_init(|| Removed::of(self.hosts));
         let is_removed = all.has_name_of(&name.entry.fields, &name.set.name.hostname);
-        is_removed && !self.is_removed(name) && !self.was_outdated(name)
+        let stored = self.follower.stored();
+        let is_stored = stored.is_some_and(|stored| stored.entries.contains(&name.key));
+        is_stored && is_removed && !self.is_removed(name) && !self.was_outdated(name)
     }
 
     fn is_removed(&self, name: &EntryName<'_>) -> bool {

@@ -38,7 +38,15 @@ pub(crate) fn mac_in(set: &RecordSet, row: &HostFields) -> Option<Mac> {
 /// Whether `row` gives the name of `set` all that `entry` does.
 pub(crate) fn says_all_of(row: &HostFields, entry: &HostFields, set: &RecordSet) -> bool {
     let has_mac = mac_in(set, entry).is_none_or(|mac| row.mac == Some(mac));
-    row.enabled && has_mac && (row.data == entry.data || is_cname_of(row, entry))
+    // As a CNAME, it would follow another host.
+    let name = &set.name.hostname;
+    let is_alias_of_other = name.as_str().contains('.')
+        && ![&entry.hostname, &row.hostname].contains(&name)
+        && !entry.names().any(|own| *own == row.hostname);
+    row.enabled
+        && has_mac
+        && !is_alias_of_other
+        && (row.data == entry.data || is_cname_of(row, entry))
 }
 
 /// One name of an entry.

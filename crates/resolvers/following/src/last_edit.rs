@@ -16,7 +16,7 @@ use crate::reading::Waiting;
 /// What a follower does beyond making its own rows equal to its entries.
 #[derive(Default)]
 pub(crate) struct LastEdits<'a> {
-    /// The groups with an outdated entry, each with the first such name.
+    /// The groups with an outdated entry, each with a name. One that contradicts the cluster comes first.
     pub(crate) outdated: BTreeMap<u32, &'a EntryName<'a>>,
     /// The outdated names that are new in this reading, and have other data than the cluster.
     pub(crate) returned: Vec<&'a EntryName<'a>>,
@@ -53,6 +53,7 @@ impl<'a> LastEdits<'a> {
         let mut edits = Self::default();
         let mut typed = Vec::new();
         let mut incomplete = Vec::new();
+        let mut leaving = Vec::new();
         for name in names {
             let is_known = judge.rows(&name.set).iter().any(|row| name.equals(row));
             let age = ages.of(name, is_known);
@@ -64,9 +65,10 @@ impl<'a> LastEdits<'a> {
             }
             match judge.verdict(name, age) {
                 Verdict::Ordinary => {}
+                Verdict::Outdated if is_known => leaving.push(name),
                 Verdict::Outdated => {
                     edits.outdated.entry(name.entry.group).or_insert(name);
-                    if !is_known && ages.is_new(name) {
+                    if ages.is_new(name) {
                         edits.returned.push(name);
                     }
                 }
@@ -75,10 +77,9 @@ impl<'a> LastEdits<'a> {
             }
         }
         let typed_sets = BTreeSet::from_iter(typed.iter().map(|name| &name.set));
-        for name in incomplete {
-            if !typed_sets.contains(&name.set) {
-                edits.outdated.entry(name.entry.group).or_insert(name);
-            }
+        incomplete.retain(|name| !typed_sets.contains(&name.set));
+        for name in incomplete.into_iter().chain(leaving) {
+            edits.outdated.entry(name.entry.group).or_insert(name);
         }
 
         for name in typed {

@@ -559,6 +559,8 @@ named() {
         (size += length($0) + 1) > 262144 { exit 1 }
         $1 !~ /^(0[.]0[.]0[.]0|127[.].*|::1?)$/ {
             sub(/#.*/, "")
+            if (NF > 1 && $1 == last) print "named next line"
+            if (NF > 1) last = $1
             for (i = 2; i <= NF; i++) {
                 if ((bytes += length($1 $i) + 8) > 65536) exit 1
                 print "named", $1, $i

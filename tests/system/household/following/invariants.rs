@@ -185,12 +185,24 @@ impl House {
         list(&row["tags"]).contains(&tag.into())
     }
 
-    /// Whether a problem is the notice about an outdated entry that this resolver has had.
-    pub(crate) fn is_about_old_copy(&self, problem: &Value) -> bool {
-        let was_outdated = |(source, name)| self.model.file(source).outdated.contains(name);
+    /// Whether a problem is a true notice about an entry: it was outdated, is not followed, or has gone while its name stays.
+    pub(crate) fn is_true_notice(&self, problem: &Value) -> bool {
+        let Some((source, name)) = self.entry_in(problem) else {
+            return false;
+        };
+        let model = &self.model;
+        let file = model.file(source);
+        let has_lost_it = |source| {
+            let file = model.file(source);
+            file.former.contains_key(name) && !file.entries.contains_key(name)
+        };
+        let stays = model.data.last_edits.entries.contains_key(name)
+            && Source::all(model.shape).any(has_lost_it);
         // The advice of `doctor` repeats the problems of the status without their codes.
-        let is_notice = problem["code"] == "FOLLOW_OLD_COPY" || problem["code"].is_null();
-        is_notice && self.entry_in(problem).is_some_and(was_outdated)
+        let may_be = |code| problem["code"] == code || problem["code"].is_null();
+        (may_be("FOLLOW_OLD_COPY") && file.outdated.contains(name))
+            || (may_be("FOLLOW_REPEATED") && !file.is_followed && file.entries.contains_key(name))
+            || (may_be("FOLLOW_NAME_STAYS") && stays)
     }
 
     /// Whether a problem names an outdated entry that stays until the repair of its resolver.
@@ -214,7 +226,7 @@ impl House {
             .map(|problem| {
                 let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
                     || self.awaits_repair(problem)
-                    || self.is_about_old_copy(problem);
+                    || self.is_true_notice(problem);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))
     }

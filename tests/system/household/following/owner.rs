@@ -34,8 +34,9 @@ impl House {
     }
 
     fn edit_files(&self, source: Source, act: Act, before: &Model) -> Result<(), String> {
-        // A person needs some seconds to notice that an entry was disabled.
-        if !before.file(source).disabled.is_empty() {
+        // A person needs some seconds to notice that an entry was disabled, or to think again after deleting it.
+        let file = before.file(source);
+        if !file.disabled.is_empty() || !file.outdated.is_empty() {
             thread::sleep(READING_TIME.saturating_sub(self.last_step_ended.elapsed()));
         }
         if let (Source::Router(gate), Act::LoadBackup) = (source, act) {

@@ -480,6 +480,43 @@ fn each_of_two_read_only_resolvers_changes_their_name() {
     }
 }
 
+#[test]
+fn a_revert_of_its_host_revives_no_deleted_cname() {
+    let mut cluster = Cluster::default();
+    let first = format!("{NAS} {FILES}");
+    let mut x = Resolver::new("x", &first, &mut cluster);
+    x.save(&first.replace(".7", ".17"), &mut cluster);
+    cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
+    x.run(&mut cluster);
+    x.deploy(&first, &mut cluster);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7"]);
+}
+
+#[test]
+fn a_cname_to_another_host_with_the_same_address_is_an_edit() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    let proxy = "host-record=proxy.lan,10.0.0.7";
+    let mut y = Resolver::new("y", proxy, &mut cluster);
+    y.save(&format!("{proxy} cname=files.lan,proxy.lan"), &mut cluster);
+    x.run(&mut cluster);
+    assert_eq!(x.file(), "");
+    let expected = [
+        "nas.lan 10.0.0.7",
+        "proxy.lan files.lan 10.0.0.7 resolver=y",
+    ];
+    assert_eq!(cluster.rows(), expected);
+}
+
+#[test]
+fn a_group_that_waits_for_the_job_is_named_by_its_contradicting_entry() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
+    x.commit(&mut cluster);
+    assert_eq!(x.plan(&cluster).outdated.entries[0].name, "files.lan");
+}
+
 const NAS: &str = "host-record=nas.lan,10.0.0.7";
 const FILES: &str = "cname=files.lan,nas.lan";
 const RADIO: &str = "host-record=radio.lan,10.0.0.6";
