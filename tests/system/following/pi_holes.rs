@@ -114,6 +114,7 @@ fn an_earlier_target_or_address_can_be_typed_again() {
     b.run(&set(CNAMES, &["plex.lan,nas.lan"]));
     until_list(&a, CNAMES, "");
     until_lists_are_loaded(&[&a, &b], "first.lan");
+    until_forgotten(&a, "plex.lan");
     a.run(&cname);
     until_list(&b, CNAMES, "");
     until_addresses(&b, "plex.lan", "10.0.0.22");
@@ -122,6 +123,7 @@ fn an_earlier_target_or_address_can_be_typed_again() {
     b.run("router-hosts host update tv.lan --ip 192.168.1.30 --add-alias films.lan --move");
     until_list(&a, LEASES, "");
     until_lists_are_loaded(&[&a, &b], "second.lan");
+    until_forgotten(&a, "tv");
     a.run(&lease);
     until_addresses(&b, "tv.lan", "192.168.1.20");
     until_addresses(&b, "films.lan", "192.168.1.20");
@@ -214,5 +216,13 @@ fn set(key: &str, items: &[&str]) -> String {
 fn until_list(machine: &Machine, key: &str, items: &str) {
     machine.until(&format!(
         "pihole-FTL --config {key} | grep -Fx '[ {items} ]'"
+    ));
+}
+
+/// Waits for the 2 s after which a missing entry has left. No person types it again sooner.
+#[track_caller]
+fn until_forgotten(machine: &Machine, name: &str) {
+    machine.until(&format!(
+        "grep -L '\"{name} ' /var/lib/router-hosts/FOLLOWING/*.json | grep json"
     ));
 }

@@ -48,19 +48,26 @@ fn an_enabled_line_counts_and_a_deployment_of_the_same_line_does_not() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     let nas = "host-record=nas.lan,10.0.0.7";
-    deploy(&a, nas);
+    deploy(&a, &format!("{nas} host-record=tv.lan,10.0.0.8"));
     form(&a, &[]);
     a.run("router-hosts dns follow");
     a.until("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     let until_disabled = || {
         a.until("grep '^#host-record' /etc/dnsmasq.d/home.conf");
-        a.until(r#"grep '"disabled":{"nas.lan' /var/lib/router-hosts/FOLLOWING/*.json"#);
+        a.until(
+            r#"mark=$(grep -o 'hosts [0-9]*' /etc/dnsmasq.d/home.conf | cut -c7-)
+            grep "10.0.0.7.:..number.:$mark" /var/lib/router-hosts/FOLLOWING/*.json"#,
+        );
         until_addresses(&a, "nas.lan", "10.0.0.17");
     };
     until_disabled();
 
+    // The job is faster than the deletion of tv.lan, which waits for a second reading.
     deploy(&a, nas);
     until_problem(&a, "FOLLOW_OLD_COPY", "nas.lan");
+    until_addresses(&a, "tv.lan", "");
+    until_disabled();
+    deploy(&a, nas);
     until_disabled();
 
     a.run("sed -i 's/^#//' /etc/dnsmasq.d/home.conf; systemctl restart dnsmasq");

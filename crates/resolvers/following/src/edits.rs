@@ -78,8 +78,13 @@ pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> 
 
     let wanted_sets = BTreeSet::from_iter(wanted.iter().flat_map(|new| new.fields.record_sets()));
     for old in old_rows {
-        let is_replaced = old.record_sets().any(|set| wanted_sets.contains(&set));
-        let bequest = heirs::bequest(old, owner).filter(|_| !is_replaced);
+        let mut first = old.record_sets().take(1);
+        let is_replaced = first.any(|set| wanted_sets.contains(&set));
+        let bequest = if is_replaced {
+            None
+        } else {
+            heirs::bequest(old, owner)
+        };
         changes.deletions.push(bequest.unwrap_or(HostEdit::Delete {
             id: old.id,
             expected: Some(old.version),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hosts::{Host, HostEdit, Owner, Projection, Tag, Tags};
+use hosts::{Host, HostEdit, HostFields, Owner, Projection, Tag, Tags};
 
 use crate::edits::retag;
 use crate::keys::EntryName;
@@ -15,11 +15,19 @@ pub(crate) fn with_heirs(tags: Tags, row: &Host, owner: &Owner) -> Tags {
     with(tags, row.also_in().filter(|tag| **tag != own).cloned())
 }
 
-/// The edit by which `owner` leaves `row` to its heirs, if it has some.
+/// The edit by which `owner` leaves the first name of `row` to its heirs, if it has some. They add their own aliases.
 pub(crate) fn bequest(row: &Host, owner: &Owner) -> Option<HostEdit> {
     let plain = row.tags_without_owner();
     let tags = with_heirs(plain.clone(), row, owner);
-    (tags != plain).then(|| retag(row, tags))
+    if tags == plain {
+        return None;
+    }
+    let first = row.without_names(&|name| *name != row.hostname)?;
+    if first == row.fields {
+        return Some(retag(row, tags));
+    }
+    let fields = HostFields { tags, ..first };
+    Some(HostEdit::Replace { id: row.id, fields })
 }
 
 /// The edit that releases `row` from its resolver, so that only `owner` takes it.

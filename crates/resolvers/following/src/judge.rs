@@ -13,7 +13,7 @@ use crate::claims::{is_machine_beside, rows_of};
 use crate::entries::Entries;
 use crate::keys::{EntryName, data_key, mac_in};
 use crate::plan::Follower;
-use crate::reading::Waiting;
+use crate::reading::{NameData, Waiting};
 use crate::targets::{has_local_target, is_cname_of};
 
 /// What becomes of one name of an entry.
@@ -165,9 +165,7 @@ where
                 row.also_in().next().is_some() && !row.is_also_in(self.follower.owner);
             row.followed_from().is_some() || is_reserved
         };
-        let stored = self.follower.stored();
-        stored.is_some_and(|stored| stored.entries.contains(&name.key))
-            && self.replaced_by(name, false).iter().any(is_claimed)
+        self.is_stored(name) && self.replaced_by(name, false).iter().any(is_claimed)
     }
 
     /// Whether `name` is an alias that was typed here, of a host that this resolver would inherit. Only the host has the tag.
@@ -236,23 +234,35 @@ where
     /// Whether a typed entry must not change its name: that has changed while the entry waited, or lives in an entry that
     /// cannot be disabled.
     fn loses(&self, name: &EntryName<'_>, rows: &[&Host]) -> bool {
-        if rows.is_empty() && self.is_pasted(name) {
+        let Some(Waiting::EditOf(then)) = self.waiting(name, Age::Typed) else {
+            return false;
+        };
+        if rows.is_empty() && self.is_pasted(name, &then) {
             return false;
         }
-        let now = Waiting::EditOf(self.data_of(self.hosts, &name.set));
-        self.lives_in_fixed_entry(name, rows) || self.waiting(name, Age::Typed) != Some(now)
+        // The plan that has refused an edit may have changed the own rows.
+        let now = self.data_of(self.hosts, &name.set);
+        let has_changed = if self.is_stored(name) {
+            then.others != now.others
+        } else {
+            then.all() != now.all()
+        };
+        has_changed || self.lives_in_fixed_entry(name, rows)
+    }
+
+    fn is_stored(&self, name: &EntryName<'_>) -> bool {
+        let stored = self.follower.stored();
+        stored.is_some_and(|stored| stored.entries.contains(&name.key))
     }
 
     /// Whether `name` was typed with the data that it had, and has since been cut from its home, and not deleted by command.
-    fn is_pasted(&self, name: &EntryName<'_>) -> bool {
-        let Some(Waiting::EditOf(data)) = self.waiting(name, Age::Typed) else {
-            return false;
-        };
+    fn is_pasted(&self, name: &EntryName<'_>, then: &NameData) -> bool {
         let removed = || {
             self.removed_by_people
                 .get_or_init(|| Removed::by_people(self.hosts))
         };
-        data.contains(&data_key(&name.set, &name.entry.fields))
+        then.others
+            .contains(&data_key(&name.set, &name.entry.fields))
             && !removed().has_name_of(&name.entry.fields, &name.set.name.hostname)
     }
 
@@ -271,14 +281,21 @@ where
     }
 
     /// The data that people and other resolvers have given `set`.
-    fn data_of(&self, hosts: &Projection, set: &RecordSet) -> Vec<String> {
+    fn data_of(&self, hosts: &Projection, set: &RecordSet) -> NameData {
         let mut rows = rows_of(hosts, set);
         rows.retain(|row| {
             let is_foreign = row.site().is_some() || is_managed(row) || self.has_other_writer(row);
             row.enabled && !is_foreign
         });
-        let data = BTreeSet::from_iter(rows.iter().map(|row| data_key(set, row)));
-        data.into_iter().collect()
+        let mut data = NameData::default();
+        for row in rows {
+            if row.is_owned_by(self.follower.owner) {
+                data.own.insert(data_key(set, row));
+            } else {
+                data.others.insert(data_key(set, row));
+            }
+        }
+        data
     }
 
     fn is_removed_here(&self, name: &EntryName<'_>) -> bool {
@@ -286,9 +303,7 @@ where
             .removed_by_anyone
             .get_or_init(|| Removed::of(self.hosts));
         let is_removed = all.has_name_of(&name.entry.fields, &name.set.name.hostname);
-        let stored = self.follower.stored();
-        let is_stored = stored.is_some_and(|stored| stored.entries.contains(&name.key));
-        is_stored && is_removed && !self.is_removed(name) && !self.was_outdated(name)
+        self.is_stored(name) && is_removed && !self.is_removed(name) && !self.was_outdated(name)
     }
 
     fn is_removed(&self, name: &EntryName<'_>) -> bool {

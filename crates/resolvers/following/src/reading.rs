@@ -38,7 +38,21 @@ pub(crate) enum Waiting {
     /// Part of a first reading.
     Old,
     /// An edit of a name that had these data. It loses if they change.
-    EditOf(Vec<String>),
+    EditOf(NameData),
+}
+
+/// The data of one name, as keys without a MAC.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct NameData {
+    /// In the rows of this resolver.
+    pub(crate) own: BTreeSet<String>,
+    pub(crate) others: BTreeSet<String>,
+}
+
+impl NameData {
+    pub(crate) fn all(&self) -> BTreeSet<String> {
+        &self.own | &self.others
+    }
 }
 
 /// The mark of a disabled entry.
@@ -68,6 +82,12 @@ impl LastReading {
         for key in self.entries.difference(&self.outdated) {
             self.waiting.entry(key.clone()).or_insert(Waiting::Old);
         }
+    }
+
+    /// Adds entries that the job may disable before the plan for their reading is committed. Their marks need them.
+    pub fn note_outdated(&mut self, keys: &BTreeSet<String>) {
+        self.entries.extend(keys.iter().cloned());
+        self.outdated.extend(keys.iter().cloned());
     }
 
     /// The disabled entries whose marks have left the files. They count as never disabled.

@@ -185,6 +185,48 @@ fn the_home_gets_a_name_with_an_heir_as_soon_as_its_entry_is_gone() {
 }
 
 #[test]
+fn a_host_moves_in_either_order_while_its_cname_stays_behind() {
+    let files = "cname=files.lan,nas.lan";
+    for (domain, pastes_first) in [
+        ("", true),
+        ("", false),
+        ("domain=lan", true),
+        ("domain=lan", false),
+    ] {
+        let mut cluster = Cluster::default();
+        let mut x = Resolver::new("x", &format!("{domain} {NAS} {files}"), &mut cluster);
+        let mut y = Resolver::new("y", "", &mut cluster);
+        if pastes_first {
+            y.save(NAS, &mut cluster);
+        }
+        x.save(&format!("{domain} {files}"), &mut cluster);
+        x.run(&mut cluster);
+        y.save(NAS, &mut cluster);
+        x.run(&mut cluster);
+        let expected = [
+            "files.lan nas.lan. resolver=x",
+            "nas.lan 10.0.0.7 resolver=y",
+        ];
+        assert_eq!(cluster.rows(), expected, "{domain} {pastes_first}");
+    }
+}
+
+#[test]
+fn an_heir_keeps_only_the_aliases_that_it_has() {
+    let mut cluster = Cluster::default();
+    let line = |aliases| format!("host-record=nas.lan,{aliases},10.0.0.7");
+    let mut x = Resolver::new("x", &line("nas,files.lan,store.lan"), &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.save(&line("nas,files.lan"), &mut cluster);
+    x.save("", &mut cluster);
+    y.run(&mut cluster);
+    assert_eq!(
+        cluster.rows(),
+        ["nas.lan nas files.lan 10.0.0.7 resolver=y"]
+    );
+}
+
+#[test]
 fn a_deletion_in_vain_names_the_home() {
     let mut cluster = Cluster::default();
     Resolver::new("x", NAS, &mut cluster);

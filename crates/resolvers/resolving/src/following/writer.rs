@@ -208,9 +208,6 @@ impl Writer {
         let is_replaced = self.is_replaced(&state, &begun_with, reading);
         let occasion = self.occasion(is_replaced, reading.provenance);
         let mut memory = state.memory.clone();
-        if occasion == Occasion::Request && is_replaced {
-            memory.reading = None;
-        }
 
         // An earlier state would contradict the entries that this node has committed.
         if !is_replaced && let Some(stored) = &mut memory.reading {
@@ -240,9 +237,13 @@ impl Writer {
             let is_made = matches!(is_due, Ok(true)) || self.at_start.is_some();
             if occasion == Occasion::Reading && is_made {
                 memory = plan.interim.clone();
-                state.memory = memory.clone();
-                self.save(&state).await?;
             }
+            if !plan.outdated.keys.is_empty() && (is_replaced || memory.reading.is_some()) {
+                let stored = memory.reading.get_or_insert_default();
+                stored.note_outdated(&plan.outdated.keys);
+            }
+            state.memory = memory.clone();
+            self.save(&state).await?;
             self.at_start = None;
             if !is_due? {
                 return Ok(());
@@ -336,8 +337,8 @@ impl Writer {
 
     const fn occasion(&self, is_replaced: bool, provenance: Provenance) -> Occasion {
         match provenance {
-            _ if self.has_request => Occasion::Request,
             _ if is_replaced => Occasion::Restore,
+            _ if self.has_request => Occasion::Request,
             Provenance::Restored => Occasion::Restore,
             Provenance::Synced => Occasion::Sync,
             Provenance::Edited => Occasion::Reading,
