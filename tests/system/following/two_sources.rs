@@ -135,6 +135,10 @@ fn an_entry_moves_between_resolvers_in_either_order(resolver: Resolver) {
     a.until("router-hosts host get nas.lan | grep typed-in:resolver=b");
     resolver.deploy(&b, "");
     until_problem(&b, "FOLLOW_NAME_STAYS", "lives in the resolver on a");
+    resolver.deploy(&b, nas);
+    until_no_problem(&b, "FOLLOW_NAME_STAYS");
+    resolver.deploy(&b, "");
+    until_problem(&b, "FOLLOW_NAME_STAYS", "lives in the resolver on a");
     resolver.deploy(&a, "");
     until_addresses(&b, "nas.lan", "");
     until_no_problem(&b, "FOLLOW_NAME_STAYS");

@@ -42,6 +42,11 @@ impl KeptName {
             .map(|row| &**row)
     }
 
+    /// Whether the resolver has the entry again.
+    pub fn is_in(&self, reading: &LastReading) -> bool {
+        reading.entries.contains(&self.key)
+    }
+
     /// The name.
     pub fn name(&self) -> &str {
         self.key.split(' ').next().unwrap_or_default()

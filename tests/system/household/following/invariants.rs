@@ -200,7 +200,8 @@ impl House {
             && Source::all(model.shape).any(has_lost_it);
         // The advice of `doctor` repeats the problems of the status without their codes.
         let may_be = |code| problem["code"] == code || problem["code"].is_null();
-        (may_be("FOLLOW_OLD_COPY") && file.outdated.contains(name))
+        let is_disabled = file.disabled.iter().any(|(other, _)| *other == name);
+        (may_be("FOLLOW_OLD_COPY") && (is_disabled || file.outdated.contains(name)))
             || (may_be("FOLLOW_REPEATED") && !file.is_followed && file.entries.contains_key(name))
             || (may_be("FOLLOW_NAME_STAYS") && stays)
     }

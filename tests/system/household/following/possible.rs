@@ -128,7 +128,7 @@ impl Model {
             && self.faults.iter().all(|fault| fault.place() != Some(place))
     }
 
-    /// Whether the nodes see the same as in a story with the opposite wish. Of the five such pairs, two need no rule here:
+    /// Whether the nodes see the same as in a story with the opposite wish. Of the six such pairs, two need no rule here:
     /// no tool adds a disabled line again, and a name that is typed twice and deleted once is meant to stay.
     fn is_twin(&self, step: Step, after: &Self) -> bool {
         let Step::On(source, act) = step else {
@@ -155,13 +155,20 @@ impl Model {
             lines.any(|(name, data)| new.get(name) == Some(data) && is_edited(target, *name))
         });
 
-        // A blank file gets an old one. Only an entry that is still right tells a restore from a `git revert`.
+        // A blank file gets an old one. Only an entry that is still right tells a restore from a `git revert`,
+        // or from a first deployment with a change.
         let new = &after.file(source).entries;
         let is_right = |(name, data)| last.entries.get(name) == Some(data);
         let is_ambiguous = match act {
             Act::Restore => !new.iter().any(is_right),
             Act::Revert if file.entries.is_empty() => {
                 new.iter().any(is_right) && !new.iter().all(is_right)
+            }
+            Act::Deploy(Some(_)) => {
+                let others = self.deployed_to(source);
+                others
+                    .iter()
+                    .any(|&other| self.file(other).entries.is_empty())
             }
             _ => false,
         };

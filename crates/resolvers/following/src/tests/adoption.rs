@@ -227,6 +227,33 @@ fn an_heir_keeps_only_the_aliases_that_it_has() {
 }
 
 #[test]
+fn a_cname_that_is_deployed_to_two_resolvers_at_once_stays_in_both() {
+    let deployed = format!("{NAS} cname=files.lan,tv.lan");
+    for order in 0..64 {
+        let mut cluster = Cluster::default();
+        cluster.add(host("tv.lan", "10.0.0.8"));
+        let x = Resolver::new("x", &format!("{NAS} cname=files.lan,nas.lan"), &mut cluster);
+        let mut both = [x, Resolver::new("y", NAS, &mut cluster)];
+        for resolver in &mut both {
+            resolver.lines = deployed.split(' ').map(str::to_owned).collect();
+            resolver.memory = resolver.plan(&cluster).interim;
+        }
+        for step in 0..6 {
+            both[(order >> step) & 1].commit(&mut cluster);
+        }
+        for index in [0, 1, 0] {
+            both[index].run(&mut cluster);
+            assert_eq!(
+                both[index].file(),
+                deployed,
+                "order {order}: {:?}",
+                cluster.rows()
+            );
+        }
+    }
+}
+
+#[test]
 fn a_deletion_in_vain_names_the_home() {
     let mut cluster = Cluster::default();
     Resolver::new("x", NAS, &mut cluster);

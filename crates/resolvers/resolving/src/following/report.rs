@@ -114,6 +114,9 @@ impl Moves {
         if !plan.kept.is_empty() {
             self.kept = Some((plan.kept.clone(), Instant::now()));
         }
+        if let (Some((names, _)), Some(reading)) = (&mut self.kept, &plan.memory.reading) {
+            names.retain(|name| !name.is_in(reading));
+        }
         self.outdated = Some(plan.outdated.clone());
 
         let to_wire = |FixedNames { place, why, names }| FixedEntries { place, why, names };
