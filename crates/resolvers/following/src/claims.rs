@@ -121,7 +121,9 @@ impl<'a> Context<'a> {
             let theirs = BTreeSet::from_iter(others.iter().map(|row| &row.data));
             let is_enabled = others.iter().all(|row| row.enabled);
             let is_equal = Some(&theirs) == self.wanted.get(set)
-                || others.iter().all(|row| is_cname_of(row, entry));
+                || others
+                    .iter()
+                    .all(|row| is_cname_of(row, entry) || is_cname_of(entry, row));
             if is_enabled && is_equal {
                 return Claim::Shared;
             }

@@ -23,6 +23,8 @@ pub(crate) enum Verdict {
     Outdated,
     /// It equals a row, but the name has further data or settings. It is outdated, unless another entry is their edit.
     Incomplete,
+    /// It is no edit, but adds a name. The cluster needs that even if its group is disabled.
+    Unknown,
     Typed,
 }
 
@@ -121,7 +123,8 @@ where
             Age::Seen if rows.is_empty() && self.inherits_alias(name) => Verdict::Ordinary,
             Age::Seen => Verdict::Outdated,
             Age::Old if rows.is_empty() && self.is_removed(name) => Verdict::Outdated,
-            Age::Old if rows.is_empty() || must_wait => Verdict::Ordinary,
+            Age::Old if must_wait => Verdict::Ordinary,
+            Age::Old if rows.is_empty() => Verdict::Unknown,
             // A static lease for the address of its name contradicts nothing.
             Age::Old
                 if entry.mac.is_some()

@@ -54,6 +54,7 @@ impl<'a> LastEdits<'a> {
         let mut typed = Vec::new();
         let mut incomplete = Vec::new();
         let mut leaving = Vec::new();
+        let mut unknown = Vec::new();
         for name in names {
             let is_known = judge.rows(&name.set).iter().any(|row| name.equals(row));
             let age = ages.of(name, is_known);
@@ -73,6 +74,7 @@ impl<'a> LastEdits<'a> {
                     }
                 }
                 Verdict::Incomplete => incomplete.push(name),
+                Verdict::Unknown => unknown.push(name),
                 Verdict::Typed => typed.push(name),
             }
         }
@@ -82,7 +84,8 @@ impl<'a> LastEdits<'a> {
             edits.outdated.entry(name.entry.group).or_insert(name);
         }
 
-        for name in typed {
+        unknown.retain(|name| edits.outdated.contains_key(&name.entry.group));
+        for name in typed.into_iter().chain(unknown) {
             let is_disabled = edits.outdated.contains_key(&name.entry.group);
             let rows = judge.replaced_by(name, is_disabled);
             if is_disabled || !rows.is_empty() {

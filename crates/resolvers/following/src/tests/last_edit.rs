@@ -517,6 +517,27 @@ fn a_group_that_waits_for_the_job_is_named_by_its_contradicting_entry() {
     assert_eq!(x.plan(&cluster).outdated.entries[0].name, "files.lan");
 }
 
+#[test]
+fn a_first_reading_adds_an_unknown_host_whose_cname_is_outdated() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("files.lan", "10.0.0.9"));
+    let x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    assert_eq!(x.file(), "");
+    assert_eq!(cluster.rows(), ["files.lan 10.0.0.9", "nas.lan 10.0.0.7"]);
+}
+
+#[test]
+fn a_cname_that_equals_an_alias_at_another_site_is_no_conflict() {
+    let mut cluster = Cluster::default();
+    cluster.add_router("gw", "paris");
+    let mut remote = Resolver::new("gw", "", &mut cluster);
+    remote.owner = Owner::of_router("gw");
+    remote.save(&format!("{NAS} {FILES}"), &mut cluster);
+    let mut x = Resolver::new("x", "", &mut cluster);
+    assert_eq!(x.save(FILES, &mut cluster).skipped, []);
+    assert_eq!(x.file(), FILES);
+}
+
 const NAS: &str = "host-record=nas.lan,10.0.0.7";
 const FILES: &str = "cname=files.lan,nas.lan";
 const RADIO: &str = "host-record=radio.lan,10.0.0.6";

@@ -238,7 +238,8 @@ impl Writer {
             if occasion == Occasion::Reading && is_made {
                 memory = plan.interim.clone();
             }
-            if !plan.outdated.keys.is_empty() && (is_replaced || memory.reading.is_some()) {
+            let is_offered = plan.outdated.is_ready && !plan.outdated.keys.is_empty();
+            if is_offered && (is_replaced || memory.reading.is_some()) {
                 let stored = memory.reading.get_or_insert_default();
                 stored.note_outdated(&plan.outdated.keys);
             }
