@@ -164,7 +164,7 @@ impl Model {
             Act::Revert if file.entries.is_empty() => {
                 new.iter().any(is_right) && !new.iter().all(is_right)
             }
-            Act::Deploy(Some(_)) => {
+            Act::Deploy(Some(_)) if new.len() > 1 => {
                 let others = self.deployed_to(source);
                 others
                     .iter()
