@@ -32,7 +32,7 @@ pub struct FollowedRejection {
 pub enum MoveAdvice {
     /// Their entries would be disabled. A person is asked this question first.
     Ask(String),
-    /// An entry cannot be disabled, so nobody is asked. The leader leaves both texts empty: only the status of its machine has them.
+    /// An entry cannot be disabled, so the client asks no question. The leader leaves both texts empty: only the status of its machine has them.
     Fixed {
         /// The file or page with the entry.
         place: String,

@@ -78,7 +78,7 @@ pub(super) struct Reading {
     pub(super) is_confirmed: bool,
 }
 
-/// What is known from whoever disables the entries of a resolver (ADR 86).
+/// What the job, or the receiver of a router, reports about disabling entries (ADR 86).
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct JobState {
     /// `None` if it is followed read-only.
