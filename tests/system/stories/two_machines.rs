@@ -89,6 +89,10 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
     until_redundant(standby);
     standby.run("sudo router-hosts host add tv.lan 192.168.1.7");
     holder.run("sudo router-hosts record add '*.media.lan' A 192.168.1.6");
+    if first_package.is_none() {
+        // The job restarts a followed dnsmasq for the fallback line of a new wildcard.
+        attic.until(r"sudo journalctl -b -u router-hosts-edits | grep 'renewed.*media\.lan'");
+    }
     for servers in [ATTIC, CELLAR, VIP] {
         lan.until_answer(&servers, "tv.lan", "192.168.1.7");
         lan.until_answer(&servers, "films.media.lan", "192.168.1.6");
