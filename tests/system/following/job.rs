@@ -451,7 +451,7 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
     a.run(OPENWRT);
     a.run(
         "printf '%s\n' 'config dnsmasq' 'option domain home' 'option expandhosts 1' 'list address /apps.lan/192.168.1.6' \
-            'config dhcp lan' 'config domain' 'option ip 192.168.1.8' 'option name nas' \
+            'config dhcp lan' 'option dhcpv6 server' 'config domain' 'option ip 192.168.1.8' 'option name nas' \
             'config cname' 'option cname files.home' 'option target nas.home' \
             'config host' 'option name tv' 'option dns 1' 'option mac 00:00:5e:00:53:01' 'option ip 192.168.1.7' \
             'config host' 'option name radio' 'option mac 00:00:5e:00:53:02' 'option ip 192.168.1.9' 'option tag guest' \

@@ -72,7 +72,8 @@ fn a_router_that_was_off_gives_up_a_static_lease_and_takes_its_name_back() {
     router.trust_at(&node);
     node.run(&format!("{} --entries follow", router.add_command()));
     let lease = "'config host' 'option name tv' 'option mac 02:00:00:00:00:50' 'option dns 1'";
-    save_and_apply(&router, &format!("{lease} 'option ip 192.168.1.50'"));
+    let pool = "'config dhcp lan' 'option dhcpv6 server'";
+    save_and_apply(&router, &format!("{pool} {lease} 'option ip 192.168.1.50'"));
     until_movable(&node, "tv.lan");
 
     let moved = node.run("router-hosts host update tv.lan --ip 192.168.1.51 --move -f table 2>&1");

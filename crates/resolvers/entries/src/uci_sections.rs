@@ -12,7 +12,7 @@ use super::item::{Form, Item};
 use super::marks::{UCI_SECTION, with_uci_mark, without_uci_mark};
 use super::{Edit, SettingsFile, shown};
 use crate::readers::openwrt::uci::{self, Section};
-use crate::readers::openwrt::{NAME_OPTIONS, enables_odhcpd, settings};
+use crate::readers::openwrt::{NAME_OPTIONS, settings};
 use crate::readers::records::one_line;
 
 /// The entries, and the options that OpenWrt generates from the settings that affect them.
@@ -50,7 +50,6 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
         items.push(Item::new(file, 1, Form::Option, "dhcp-range"));
     }
 
-    let has_odhcpd = sections.iter().any(|(section, _)| enables_odhcpd(section));
     let has_several_instances = of_kind("dnsmasq").count() > 1;
     for (section, span) in &sections {
         let bound_to = section.get("instance");
@@ -68,8 +67,6 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
             .and_then(one_line);
         if has_several_instances && bound_to.is_none() {
             item.pinned = Some("other instances of dnsmasq read it, too");
-        } else if has_odhcpd && section.kind == "host" {
-            item.pinned = Some("odhcpd reads it, too, for the IPv6 address and name of the device");
         } else if section
             .keys()
             .any(|key| !NAME_OPTIONS.has(key) || key.starts_with("dhcp_option"))

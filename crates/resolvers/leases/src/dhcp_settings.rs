@@ -79,7 +79,7 @@ impl<'a> DhcpSettings<'a> {
         all
     }
 
-    /// On OpenWrt, the reservations repeat no option that stays after a migration, because dnsmasq logs an error for
+    /// On OpenWrt, the reservations repeat no option that they could not replace, because dnsmasq logs an error for
     /// each repetition at each reload.
     #[must_use]
     pub const fn on_openwrt(mut self, is_openwrt: bool) -> Self {
@@ -87,7 +87,7 @@ impl<'a> DhcpSettings<'a> {
         self
     }
 
-    /// Beside the DHCPv6 of odhcpd, all options stay after a migration.
+    /// Beside the DHCPv6 of odhcpd, no reservation replaces an option: odhcpd reads that static lease, too.
     #[must_use]
     pub const fn beside_odhcpd(mut self, serves_dhcpv6: bool) -> Self {
         self.odhcpd_serves_dhcpv6 = serves_dhcpv6;
@@ -99,7 +99,7 @@ impl<'a> DhcpSettings<'a> {
         self.odhcpd_serves_dhcpv6
     }
 
-    /// Whether `entry` is an option that a migration leaves on OpenWrt. A reservation replaces only one MAC, one address
+    /// Whether `entry` is an option of OpenWrt that no reservation replaces. One replaces only one MAC, one address
     /// and the short `name`.
     pub(crate) fn stays_on_openwrt(&self, entry: &str, name: &str) -> bool {
         let entry = HostEntry(entry);

@@ -362,15 +362,19 @@ fn a_static_lease_with_both_ip_versions_never_has_to_return() {
 }
 
 #[test]
-fn a_static_lease_that_odhcpd_reads_is_copied_and_stays() {
-    for (dhcpv6, stays) in [("server", true), ("disabled", false)] {
+fn a_static_lease_that_odhcpd_reads_stays_only_for_its_own_ipv6_settings() {
+    for (option, stays) in [
+        ("", false),
+        ("option dns 1", false),
+        ("option hostid 77", true),
+        ("option duid 00030001020000000007", true),
+    ] {
         let text = format!(
-            "config dnsmasq\noption domain lan\nconfig dhcp lan\noption dhcpv6 {dhcpv6}\n\
-             config host\noption name tv\noption mac 02:00:00:00:00:07\noption ip 10.0.0.7\n"
+            "config dnsmasq\noption domain lan\nconfig dhcp lan\noption dhcpv6 server\n\
+             config host\noption name tv\noption mac 02:00:00:00:00:07\noption ip 10.0.0.7\n{option}\n"
         );
         let plan = moved(&[(Syntax::Uci, &text)]);
-        assert!(plan.rows[0].mac.is_some());
-        assert_eq!(plan.edits.is_empty(), stays);
+        assert_eq!(plan.edits.is_empty(), stays, "{option}");
     }
 }
 

@@ -28,7 +28,7 @@ const KINDS: [&str; 7] = [
 ];
 
 /// Whether this section makes odhcpd a DHCP server, which then reads the `host` sections, too.
-pub(crate) fn enables_odhcpd(section: &Section) -> bool {
+fn enables_odhcpd(section: &Section) -> bool {
     match section.kind.as_str() {
         "odhcpd" => section.is("maindhcp", false),
         "dhcp" => matches!(section.get("dhcpv6"), Some("server" | "hybrid")),
