@@ -78,6 +78,10 @@ fn with_equal_read_only_files_each_answers_its_own_and_the_last_change_counts(re
         until_addresses(second, "nas.lan", &format!("10.0.0.{old}"));
         until_addresses(&c, "nas.lan", &format!("10.0.0.{new}"));
         c.until("router-hosts status -f table | grep ^healthy");
+        let explained = c.json("router-hosts explain nas.lan");
+        for node in explained["nodes"].as_array().unwrap() {
+            assert_eq!(node["dns"] == "wrong", node["node"] == name, "{explained}");
+        }
         resolver.deploy(second, &file(new, tv));
         until_no_problem(&c, "FOLLOW_OUTDATED");
     }

@@ -7,7 +7,7 @@ use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, escape_controls};
 use hosts::{FollowedFrom, Host, RecordName, Timestamp, sort};
-use proto::cluster::Comparison;
+use proto::cluster::{Comparison, FollowedResolver};
 use proto::failover as pb;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -33,9 +33,9 @@ pub struct Explanation {
     /// A line for each name of the answer that follows a resolver.
     #[serde(skip)]
     homes: BTreeSet<String>,
-    /// A line for each entry with the name that a resolver has disabled lately.
+    /// A line for each entry with the name that is outdated, or that a resolver has disabled lately.
     #[serde(skip)]
-    disabled: Vec<String>,
+    entries: Vec<String>,
 }
 
 /// What one node publishes for a name.
@@ -94,8 +94,19 @@ impl Explanation {
             ))
         });
         let records: Vec<_> = records.collect();
+        let mut outdated = Vec::new();
         let nodes = nodes.into_iter().map(|pb::NodeAnswer { node, answer }| {
-            let node = status::node(node.unwrap_or_default());
+            let node = node.unwrap_or_default();
+            let mut is_outdated = false;
+            for followed in &node.following {
+                if followed.outdated_names.contains(&name.to_string()) {
+                    is_outdated |= followed.router.is_empty();
+                    let resolver = resolver_of(&node, followed);
+                    outdated.push(format!("{resolver} still has an outdated entry for {name}"));
+                }
+            }
+
+            let node = status::node(node);
             let own = compared.iter().find(|it| it.id == node.id);
             let mut answer = NodeAnswer::new(node, answer.map(Answer::from), revision);
             answer.not_compared = status::some(own.map_or(&absent, |it| &it.not_compared).clone());
@@ -106,7 +117,7 @@ impl Explanation {
                 .as_mut()
                 .filter(|it| **it != ResolverState::Wrong)
             {
-                if rows.any(|it| it.differs) {
+                if is_outdated || rows.any(|row| row.differs) {
                     *state = ResolverState::Wrong;
                 }
                 // Other names that differ do not concern this one.
@@ -139,7 +150,7 @@ impl Explanation {
             routers,
             warnings: ResolverWarning::all(&compared),
             homes,
-            disabled: Vec::new(),
+            entries: outdated,
         }
     }
 
@@ -147,14 +158,10 @@ impl Explanation {
     pub fn add_disabled(&mut self, nodes: &[proto::cluster::NodeStatus]) {
         for node in nodes {
             for followed in &node.following {
-                let resolver = if followed.router.is_empty() {
-                    FollowedFrom::Node(&node.name)
-                } else {
-                    FollowedFrom::Router(&followed.router)
-                };
+                let resolver = resolver_of(node, followed);
                 let entries = followed.disabled.iter();
                 for entry in entries.filter(|entry| entry.names.contains(&self.name)) {
-                    self.disabled.push(format!(
+                    self.entries.push(format!(
                         "{resolver} disabled `{}` in {} at {}",
                         entry.text,
                         entry.place,
@@ -171,6 +178,17 @@ impl Explanation {
             .iter()
             .filter(|host| host.record_sets().any(|set| set.name == *name));
         self.homes.extend(named.filter_map(|host| home(name, host)));
+    }
+}
+
+fn resolver_of<'a>(
+    node: &'a proto::cluster::NodeStatus,
+    followed: &'a FollowedResolver,
+) -> FollowedFrom<'a> {
+    if followed.router.is_empty() {
+        FollowedFrom::Node(&node.name)
+    } else {
+        FollowedFrom::Router(&followed.router)
     }
 }
 
@@ -302,7 +320,7 @@ impl Report for Explanation {
         let line = |text: &String| escape_controls(text) + "\n";
         let mut text = table.text(page);
         text.extend(self.records.iter().map(line));
-        text.extend(self.homes.iter().chain(&self.disabled).map(line));
+        text.extend(self.homes.iter().chain(&self.entries).map(line));
         text += &format!("\n{}", compared.text(page));
         text.extend(self.warnings.iter().map(|it| line(&it.message)));
         text

@@ -18,7 +18,9 @@ use crate::reading::Waiting;
 pub(crate) struct LastEdits<'a> {
     /// The groups with an outdated entry, each with a name. One that contradicts the cluster comes first.
     pub(crate) outdated: BTreeMap<u32, &'a EntryName<'a>>,
-    /// The outdated names that are new in this reading, and have other data than the cluster.
+    /// The outdated names that have other data than the cluster.
+    pub(crate) contradicting: Vec<&'a EntryName<'a>>,
+    /// Those of them that are new in this reading.
     pub(crate) returned: Vec<&'a EntryName<'a>>,
     /// The typed names that replace rows of other writers.
     pub(crate) typed: Vec<Typed<'a>>,
@@ -69,6 +71,7 @@ impl<'a> LastEdits<'a> {
                 Verdict::Outdated if is_known => leaving.push(name),
                 Verdict::Outdated => {
                     edits.outdated.entry(name.entry.group).or_insert(name);
+                    edits.contradicting.push(name);
                     if ages.is_new(name) {
                         edits.returned.push(name);
                     }

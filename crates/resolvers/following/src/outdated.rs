@@ -17,6 +17,8 @@ pub struct Outdated {
     pub entries: Vec<OutdatedEntry>,
     /// The [`crate::keys`] of all entries in the groups without an obstacle.
     pub keys: BTreeSet<String>,
+    /// The names for which these entries have other data than the cluster, with and without an obstacle.
+    pub names: BTreeSet<String>,
     /// Whether the cluster has the other names of these groups, so that nothing is lost with them.
     pub is_ready: bool,
     /// The entries among them that are new in this reading. A user may have typed them on purpose.
@@ -74,6 +76,10 @@ impl Outdated {
                 outdated.keys.insert(key.clone());
             }
         }
+        let contradicting = last.contradicting.iter();
+        outdated.names = contradicting
+            .map(|name| name.set.name.to_string())
+            .collect();
         outdated
             .returned
             .extend(last.returned.iter().map(|name| OldCopy {

@@ -85,11 +85,13 @@ impl Round {
             fixed.iter_mut().for_each(|list| list.why.clear());
         }
         let ready = moves.outdated.iter().filter(|outdated| outdated.is_ready);
+        let names = moves.outdated.iter().flat_map(|outdated| &outdated.names);
         FollowedResolver {
             router: router.to_owned(),
             faults: self.faults.iter().map(to_wire).collect(),
             allows_edits,
             outdated: ready.flat_map(|outdated| outdated.keys.clone()).collect(),
+            outdated_names: names.cloned().collect(),
             may_answer_old: allows_edits && (moves.outdated.is_none() || moves.since.is_some()),
             fixed,
             disabled: job.disabled,
