@@ -228,7 +228,7 @@ fn restore_old_settings(home: &mut Home<'_>) {
     );
     let restored = now();
     home.cellar.until(
-        "sudo router-hosts status -f json | tr -d '\\n' | grep FOLLOW_OLD_COPY | grep -F 'old copy of apps.lan'",
+        "sudo router-hosts status -f json | tr -d '\\n' | grep FOLLOW_OLD_COPY | grep -F 'earlier entry for apps.lan'",
     );
     home.until_answer("attic", ATTIC);
     home.until_answer("scanner.lan", "192.168.1.61");

@@ -243,7 +243,7 @@ codes! {
             "An edit elsewhere has replaced an entry of a followed resolver, and the entry is not disabled."
             "This resolver can give the old answer, so it ranks lower for a virtual IP."
         FollowOldCopy "FOLLOW_OLD_COPY" Other
-            "Within the last 10 minutes, a deployment, a restore or a sync has brought an entry that is older than an edit elsewhere."
+            "Within the last 10 minutes, the resolver has got an entry that is older than an edit elsewhere: by a deployment, a restore, a sync, or an edit without a quorum."
             "The entry has changed no name, and is no longer active."
         FollowNameStays "FOLLOW_NAME_STAYS" Other
             "Within the last 10 minutes, a user has deleted an entry whose name lives in another resolver."

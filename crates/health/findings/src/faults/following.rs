@@ -276,7 +276,7 @@ impl FollowingFault {
             }
             FollowFault::OldCopy { name, place, more } => (
                 format!(
-                    "the cluster has ignored an old copy of {name} ({place}){} in {resolver}, because an edit elsewhere has replaced or deleted its data",
+                    "the cluster has ignored an earlier entry for {name} ({place}){} in {resolver}, because an edit elsewhere has replaced or deleted its data",
                     and_more(*more)
                 ),
                 Remedy::by_hand("if you meant that entry, enable it or type it again"),

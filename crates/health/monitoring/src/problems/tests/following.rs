@@ -94,7 +94,7 @@ pub(super) const ROWS: &[Row] = &[
             )
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; the cluster has ignored an old copy of nas.lan (/etc/hosts:4) in the resolver on n2, because an edit elsewhere has \
+        explanation: "all 3 nodes answer; the cluster has ignored an earlier entry for nas.lan (/etc/hosts:4) in the resolver on n2, because an edit elsewhere has \
             replaced or deleted its data: if you meant that entry, enable it or type it again",
         alarms: &[],
     },
