@@ -153,10 +153,11 @@ impl Model {
     /// The answers that the resolver at this place may give; `None` if the manual promises none.
     pub(crate) fn promised(&self, place: Place, name: Name) -> Option<&BTreeSet<String>> {
         let answers = &self.boxes[place].answers[name];
-        let is_promised = match WILDCARDS.contains(&name) {
-            true => self.has_records(place) && !self.has(Settings(place)),
+        let is_promised = if WILDCARDS.contains(&name) {
+            self.has_records(place) && !self.has(Settings(place))
+        } else {
             // Without the settings, the resolver forwards unknown names.
-            false => !self.has(Settings(place)) || !answers.contains(NO_ADDRESS),
+            !self.has(Settings(place)) || !answers.contains(NO_ADDRESS)
         };
         is_promised.then_some(answers)
     }

@@ -441,7 +441,7 @@ fn a_first_reading_changes_no_name_from_elsewhere_and_revives_none() {
     let places = Vec::from_iter(
         outdated
             .iter()
-            .map(|it| format!("{} {}", it.name, it.place)),
+            .map(|entry| format!("{} {}", entry.name, entry.place)),
     );
     assert_eq!(
         places,

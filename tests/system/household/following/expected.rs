@@ -25,10 +25,9 @@ impl Model {
         }
 
         let entries = self.entries_at(source);
-        let target = entries.get(name).filter(|_| name == CNAME);
-        let target = HOSTS
-            .into_iter()
-            .find(|host| target.is_some_and(|target| target == host));
+        let is_target =
+            |host: &Name| name == CNAME && entries.get(name).is_some_and(|data| data == host);
+        let target = HOSTS.into_iter().find(is_target);
         if self.is_open(source, name) || target.is_some_and(|host| self.is_open(source, host)) {
             return None;
         }

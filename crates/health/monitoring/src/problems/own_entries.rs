@@ -56,7 +56,9 @@ pub(super) fn findings(
 pub(super) fn runtime_names(judgement: &Judgement<'_>) -> Vec<Finding> {
     let mut checks = Vec::new();
     for node in judgement.machines.iter().map(|machine| machine.node) {
-        if let Some(check) = node.resolver.as_ref().filter(|_| node.reachable) {
+        if node.reachable
+            && let Some(check) = &node.resolver
+        {
             checks.push((node, &check.runtime_names));
         }
     }

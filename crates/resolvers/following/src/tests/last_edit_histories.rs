@@ -45,7 +45,7 @@ fn each_resolver_answers_what_a_person_has_last_entered() {
             let word = |name: &str, address: Option<u8>| {
                 format!(
                     "{name}={}",
-                    address.map(|it| it.to_string()).unwrap_or_default()
+                    address.map(|last| last.to_string()).unwrap_or_default()
                 )
             };
             if who == "x" {

@@ -151,7 +151,13 @@ impl Home {
         let name = format!("{name}.lan").parse().unwrap();
         let mut running = self.machines.iter().filter(|machine| machine.is_on);
         running.all(|Machine { resolver, .. }| {
-            let own = Vec::from_iter(resolver.entries().rows.into_iter().map(|it| it.fields));
+            let own = Vec::from_iter(
+                resolver
+                    .entries()
+                    .rows
+                    .into_iter()
+                    .map(|entry| entry.fields),
+            );
             let followed = FollowedEntries {
                 owner: resolver.owner.clone(),
                 rows: Some(own.clone()),
