@@ -185,6 +185,28 @@ fn random_records(name: &str, rng: &mut SeededRng) -> Vec<String> {
 }
 
 #[test]
+fn a_repair_keeps_the_zone_of_dns_connect_that_the_node_does_not_have_yet() {
+    let home = Home::new();
+    let connect_file = home.dir.path().join("router-hosts-connect.conf");
+    fs::write(
+        &connect_file,
+        "server:\nlocal-zone: apps.static.com transparent\n",
+    )
+    .unwrap();
+    let lines = format!("include: {connect_file:?}\n{}", home.resolver_lines());
+    let running = Unbound::start(&home.dir, "running", &lines);
+
+    let mut writer = home.writer();
+    let record = "apps.static.com. 60 IN A 10.0.0.8".to_owned();
+    let data = LocalData([("apps.static.com".to_owned(), vec![record])].into());
+    writer.set(data, &BTreeSet::new());
+    writer.send_all_again();
+    writer.deliver(&RealFiles::new()).unwrap();
+    let [answer, ..] = running.answers("wiki.apps.static.com");
+    assert!(answer.contains("198.18.0.1"), "{answer}");
+}
+
+#[test]
 fn a_device_never_gets_the_public_address_while_an_address_changes() {
     let home = Home::new();
     let running = home.start_resolver("running");
@@ -367,12 +389,15 @@ impl Home {
     }
 
     fn start_resolver(&self, name: &str) -> Unbound {
-        let lines = format!(
+        Unbound::start(&self.dir, name, &self.resolver_lines())
+    }
+
+    fn resolver_lines(&self) -> String {
+        format!(
             "{USER_LINES}include: {:?}\nforward-zone:\nname: .\nforward-addr: 127.0.0.1@{}",
             self.dir.path().join("node.conf"),
             self.upstream.address.port()
-        );
-        Unbound::start(&self.dir, name, &lines)
+        )
     }
 
     /// A writer for the resolver with the name `running`.

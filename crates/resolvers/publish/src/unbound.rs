@@ -558,7 +558,7 @@ impl<S: Source> Writer<S> {
             };
             if self.redirects.ended.contains(*name) {
                 batch.end_redirect(name, declared_type(name, data, &self.settings));
-            } else if data.is_transferred(name) {
+            } else if data.is_transferred(name) || self.settings.has_connected_zone(name) {
                 batch.keep_zone(name);
             } else if !self.redirects.has(name) {
                 batch.restore_zone(name, &self.settings);

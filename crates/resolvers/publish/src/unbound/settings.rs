@@ -11,7 +11,7 @@ use dns::own_lines::{Claim, OwnLine, Place, canonical};
 use hosts::{Address, Hostname, RecordType};
 use hosts_formats::unbound::{self, Clause, Directive, LocalRecord, ReversePair, ZoneType};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Read as _};
 use std::iter::successors;
 use std::net::SocketAddr;
@@ -43,6 +43,8 @@ pub struct Settings {
     /// The local data as lines of a zone file, by the reversed name.
     records: BTreeMap<String, Vec<String>>,
     aliases: BTreeSet<String>,
+    /// The zones in the file of `dns connect`, which is none of the user's.
+    connected_zones: BTreeSet<String>,
     marks: Marks,
     coverage: Coverage,
 }
@@ -123,6 +125,11 @@ impl Settings {
     pub(super) fn has_zone(&self, name: &str) -> bool {
         let is_loopback = name == "1.0.0.127.in-addr.arpa" || name == REVERSE_OF_IPV6_LOOPBACK;
         is_loopback || self.zones.contains_key(name)
+    }
+
+    /// Whether `dns connect` has declared a zone with this name. Unbound gets a new one before the node restarts with it.
+    pub(super) fn has_connected_zone(&self, name: &str) -> bool {
+        self.connected_zones.contains(name)
     }
 
     /// Whether the file needs a zone for the data of `name`. In a static zone of the user, such a zone would send the
@@ -285,8 +292,11 @@ impl<'a> Reader<'a> {
 
     fn file(&mut self, path: &Path) {
         let is_read = self.found.marks.iter().any(|(other, _)| other == path);
-        if is_read || path.file_name() == Path::new(CONNECT_FILE).file_name() {
+        if is_read {
             return;
+        }
+        if path.file_name() == Path::new(CONNECT_FILE).file_name() {
+            return self.connect_file(path);
         }
         if self.found.marks.len() >= SETTINGS_FILES_MAX {
             return self.report(
@@ -300,6 +310,16 @@ impl<'a> Reader<'a> {
                 path,
                 &format_args!("cannot be read: {cause}; let the node's user read it"),
             );
+        }
+    }
+
+    fn connect_file(&mut self, path: &Path) {
+        match fs::read_to_string(path) {
+            Ok(text) => {
+                let zones = Settings::of_text(&text, None).zones;
+                self.found.connected_zones = zones.into_keys().collect();
+            }
+            Err(cause) => self.report(path, &format_args!("cannot be read: {cause}")),
         }
     }
 
@@ -522,7 +542,6 @@ impl<'a> Reader<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
 
     #[test]
     fn a_missing_include_is_among_the_paths_unless_it_is_a_pattern() {
