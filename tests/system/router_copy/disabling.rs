@@ -22,7 +22,10 @@ fn a_name_of_openwrt_lives_where_it_was_last_edited() {
     until_problem(&node, "FOLLOW_OUTDATED", "Unsaved Changes");
     until_problem(&node, "FOLLOW_OUTDATED", "the entry is then disabled");
     assert!(sections(&router).contains("10.0.0.30"));
-    router.run(": >/var/run/rpcd/uci-0123/dhcp");
+    router.run(
+        "touch /tmp/applied-unchecked; cp -r /var/run/rpcd/uci-0123 /var/run/rpcd/snapshot-files
+        : >/var/run/rpcd/uci-0123/dhcp",
+    );
     until_addresses(&node, "radio.lan music.lan", "10.0.0.31 10.0.0.31");
     assert!(!sections(&router).contains("radio.lan"));
 

@@ -121,11 +121,17 @@ chosen_lines() {
         END { end_section(); exit is_refused || !found || found != count }'
 }
 
+# `apply` without a rollback leaves a snapshot that rpcd never restores. It then answers any confirmation with 5, "no data".
+rollback_snapshot() {
+    [ -s /var/run/rpcd/snapshot-files/dhcp ] || return 0
+    ubus -S call uci confirm '{"ubus_rpc_session":"none"}' >/dev/null 2>&1 || [ $? = 5 ] || echo /var/run/rpcd/snapshot-files/dhcp
+}
+
 # Prints why the files must stay as they are for now. An edit in LuCI identifies its section by the position.
 # shellcheck disable=SC2086,SC3013 # a list of paths; ash and dash have -nt
 cause_to_wait() (
     set +f
-    for file in /var/run/rpcd/uci-*/dhcp /var/run/rpcd/snapshot-files/dhcp; do [ ! -s "$file" ] || { echo luci && exit; }; done
+    for file in /var/run/rpcd/uci-*/dhcp $(rollback_snapshot); do [ ! -s "$file" ] || { echo luci && exit; }; done
     set -f
     touch $run/now
     if [ -z "$(dnsmasq_pids)" ]; then

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Reads and changes the router's own settings, for `migrate --router` and `router remove`.
+# Reads and changes the router's own settings, for `dns follow --router` and `router remove`.
 #
 # It runs after setup.sh in the user's own login, and is never installed: the key of the cluster cannot call it.
 # shellcheck disable=SC2154 # setup.sh sets these variables
@@ -24,11 +24,17 @@ allow_edits() {
 
 forbid_edits() { rm -f "$home/allow-edits"; }
 
+# `apply` without a rollback leaves a snapshot that rpcd never restores. It then answers any confirmation with 5, "no data".
+rollback_snapshot() {
+    [ -s /var/run/rpcd/snapshot-files/dhcp ] || return 0
+    ubus -S call uci confirm '{"ubus_rpc_session":"none"}' >/dev/null 2>&1 || [ $? = 5 ] || echo /var/run/rpcd/snapshot-files/dhcp
+}
+
 # refuse_pending_edits FILE...: rpcd keeps the edits of each login to LuCI apart, where `uci changes` does not look. Until LuCI
 # confirms applied edits, rpcd may restore its snapshot.
 refuse_pending_edits() {
     case " $* " in *' /etc/config/dhcp '*) ;; *) return 0 ;; esac
-    for file in /var/run/rpcd/uci-*/dhcp /var/run/rpcd/snapshot-files/dhcp; do
+    for file in /var/run/rpcd/uci-*/dhcp $(rollback_snapshot); do
         [ ! -s "$file" ] || fail "LuCI has pending edits, which would then change the wrong entries: apply or revert its" \
             "\"Unsaved Changes\", or wait until that login expires"
     done

@@ -273,8 +273,8 @@ find_ssh_server() {
 }
 
 write_start_script() {
-    # Before dnsmasq, which has 19, and before the flash is unmounted.
-    printf '%s\n' '#!/bin/sh /etc/rc.common' START=18 STOP=89 "start() { $home/receiver boot; }" \
+    # Before dnsmasq, which has 19, and before the flash is unmounted. procd calls `running` for each new service.
+    printf '%s\n' '#!/bin/sh /etc/rc.common' START=18 STOP=89 EXTRA_COMMANDS=running 'running() { :; }' "start() { $home/receiver boot; }" \
         "stop() { $home/receiver shutdown; }" | put $start && chmod 755 $start &&
         ln -sf ../init.d/$name $boot_link && ln -sf ../init.d/$name $shutdown_link &&
         printf '%s\n' $home/ $start $boot_link $shutdown_link "$keys" $kept | put $kept

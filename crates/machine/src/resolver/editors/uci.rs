@@ -188,12 +188,32 @@ pub(crate) fn has_luci_edits() -> Result<bool, Failure> {
         listed => listed.map_err(unknown)?,
     };
     for directory in directories {
-        let edits = directory.map_err(unknown)?.path().join("dhcp");
-        if edits.metadata().is_ok_and(|file| file.len() > 0) {
+        let directory = directory.map_err(unknown)?.path();
+        let edits = directory.join("dhcp");
+        if !edits.metadata().is_ok_and(|file| file.len() > 0) {
+            continue;
+        }
+        let is_snapshot =
+            directory.ends_with("snapshot-files") || directory.ends_with("snapshot-delta");
+        if !is_snapshot || may_roll_back() {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// `apply` without a rollback leaves a snapshot that rpcd never restores. A confirmation without a valid session changes nothing,
+/// and its status tells whether rpcd waits for one (`rpc_uci_confirm` in its `uci.c`).
+fn may_roll_back() -> bool {
+    let confirm = [
+        "-S",
+        "call",
+        "uci",
+        "confirm",
+        r#"{"ubus_rpc_session":"none"}"#,
+    ];
+    let ended = Command::new("ubus").args(confirm).output();
+    !ended.is_ok_and(|ended| ended.status.code() == Some(UBUS_STATUS_NO_DATA))
 }
 
 /// Makes these lines present or absent, and returns whether that has changed anything.
@@ -265,6 +285,8 @@ fn get(option: &str) -> Result<String, Failure> {
 
 /// Has a directory with the saved edits of each login to LuCI, and two for a rollback. Applied edits leave an empty file.
 const RPCD_STATE: &str = "/var/run/rpcd";
+
+const UBUS_STATUS_NO_DATA: i32 = 5;
 
 /// The words for true in the settings of OpenWrt.
 const UCI_TRUE: [&str; 5] = ["1", "on", "true", "yes", "enabled"];
