@@ -89,6 +89,7 @@ fn a_router_whose_node_was_off_gives_up_a_name_and_takes_it_back() {
         other: &other,
     };
     other.until("router-hosts host get git.lan -f json | grep resolver:movable");
+    crate::following::until_no_problem(&other, "LEARNER");
 
     router.run("/etc/init.d/router-hosts stop");
     other.until("router-hosts cluster continue --yes");
