@@ -90,6 +90,21 @@ fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
 }
 
 #[test]
+fn adding_the_announced_router_ends_its_warning() {
+    let switch = Switch::boot();
+    let router = switch.add_machine(1);
+    announce(&router, "192.168.1.1", "no-resolv");
+    let attic = node(&switch, "");
+    assert_prints(&attic, DOCTOR, "192.168.1.1");
+    attic.until("router-hosts status -f json | grep ANNOUNCED_DNS_WRONG");
+
+    announce(&router, "192.168.1.1", "no-resolv server=192.168.1.11");
+    attic.run("ROUTER_HOSTS_NO_LAN_PROBE= router-hosts router add 192.168.1.1 --kind other");
+    let status = attic.run("router-hosts status -f json || true");
+    assert!(!status.contains("ANNOUNCED_DNS_WRONG"), "{status}");
+}
+
+#[test]
 fn the_first_machine_of_a_virtual_ip_names_the_ipv6_server_and_leaves_dhcp_alone() {
     let switch = Switch::boot();
     switch.machine.needs(&["keepalived"]);

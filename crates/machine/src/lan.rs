@@ -86,6 +86,28 @@ pub async fn check(
     Ok(result.map(|(announced, _)| announced))
 }
 
+/// Repeats a probe of this machine's LAN that has found a server without the names, because a router has just got them.
+pub async fn repeat_if_wrong(client: &mut Client, user: &impl User) {
+    let config = crate::system::own_node::config_path();
+    if !is_permitted() || !config.exists() {
+        return;
+    }
+    let repeated = Box::pin(async {
+        let status = client.status_without_hashes().await?;
+        let judgement = status.judgement();
+        let mut results = status.answer.announced_dns.iter();
+        if results.any(|result| judgement.wrong_servers(result).is_some()) {
+            check(client, &status, &config, None, user).await?;
+        }
+        Ok(())
+    });
+    if let Err(Failure { message, .. }) = repeated.await {
+        user.warn(&format!(
+            "the DNS servers that devices get now are unknown: {message}"
+        ));
+    }
+}
+
 /// As [`check`], with the DHCP servers that have answered.
 async fn ask(
     client: &mut Client,

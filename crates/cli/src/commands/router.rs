@@ -191,9 +191,11 @@ pub(super) async fn add(
     {
         output.note(AFTER_RESET);
     }
+    drop(interrupt);
+    #[cfg(feature = "node")]
+    machine::lan::repeat_if_wrong(client, &Terminal(output)).await;
     #[cfg(feature = "node")]
     if is_ordered || follows_by_default {
-        drop(interrupt);
         // A node that restarts would wait for this client.
         client.disconnect();
         let name = &stored.router.name;

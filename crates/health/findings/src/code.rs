@@ -483,7 +483,7 @@ codes! {
     }
     "Routers and reservations" {
         AnnouncedDnsWrong "ANNOUNCED_DNS_WRONG" Other
-            "At the last probe, DHCP or a router advertisement named a DNS server that lacks the names of the cluster. The warning stays until root runs `doctor` again."
+            "At the last probe, DHCP or a router advertisement named a DNS server that lacks the names of the cluster. The warning stays until root runs `doctor` again, or `router add`."
             "Devices that change to this server lose the local names."
         RouterWrong "ROUTER_WRONG" Dns
             "A router has answered a host wrongly for 5 s, or its copy could not be reached or written for 10 s. A router that forwards may keep an old answer for 60 s more."

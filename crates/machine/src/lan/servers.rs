@@ -120,12 +120,13 @@ impl Sample {
 }
 
 /// How well a host shows that a server has our names; `None` if it does not. Routers forward no short names, and the Internet
-/// may know a public address.
+/// may know a public address. The DHCP server with a static lease answers its name only while the device has that lease.
 fn suitability(host: &HostFields) -> Option<(bool, bool)> {
     let ip = host.address()?.ip();
     let is_constant = host.enabled && host.policy.is_none() && host.expires.is_none();
     let is_device = !(ip.is_unspecified() || ip.is_loopback() || ip.is_multicast());
-    if !is_constant || !is_device || host.moves_with_node() {
+    let is_static_lease = host.mac.is_some() && host.followed_from().is_some();
+    if !is_constant || !is_device || is_static_lease || host.moves_with_node() {
         return None;
     }
     Some((host.hostname.as_str().contains('.'), is_private(ip)))
@@ -138,3 +139,22 @@ fn first_label(name: &str) -> &str {
 const ATTEMPTS: usize = 2;
 
 const REPLY_TIME: Duration = Duration::from_secs(1);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::{Address, Owner, Tags};
+
+    #[test]
+    fn a_followed_static_lease_is_no_sample() {
+        let mut host = HostFields::new(
+            Address::parse("10.0.0.7").unwrap(),
+            "tv.lan".parse().unwrap(),
+        );
+        host.mac = Some("02:00:00:00:00:07".parse().unwrap());
+        assert!(suitability(&host).is_some());
+
+        host.tags = Tags::new(vec![Owner::of_resolver("hall").tag()]).unwrap();
+        assert_eq!(suitability(&host), None);
+    }
+}
