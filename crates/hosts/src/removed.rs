@@ -22,6 +22,8 @@ pub struct Removed {
     addresses: BTreeSet<(RecordName, Option<IpAddr>)>,
     /// The targets that these CNAMEs have had.
     targets: BTreeSet<(RecordName, Hostname)>,
+    /// The aliases with a dot that have left a host which stayed, each with that host. A list may have them as CNAMEs.
+    aliases: BTreeSet<(Hostname, Hostname)>,
     other_records: BTreeSet<(RecordName, Data)>,
 }
 
@@ -67,6 +69,10 @@ impl Removed {
         let is_reversal =
             Outcome::is_reversal(action) || Origin::of(request) == Some(Origin::Migration);
         if !is_reversal {
+            let changed = differences.iter().filter(|one| one.after.is_some());
+            for row in changed.filter_map(|one| one.before.as_deref()) {
+                self.aliases.extend(aliases_of(row));
+            }
             let replaced = differences.iter().filter_map(|one| one.before.as_deref());
             for row in replaced {
                 self.addresses.extend(keys_of(row));
@@ -85,6 +91,12 @@ impl Removed {
             for (name, address) in keys_of(row) {
                 self.addresses.remove(&(name.clone(), None));
                 self.addresses.remove(&(name, address));
+            }
+            let cname = row
+                .cname_target()
+                .map(|target| (row.hostname.clone(), target));
+            for alias in aliases_of(row).chain(cname) {
+                self.aliases.remove(&alias);
             }
             self.other_records.remove(&(row.name(), row.data.clone()));
         }
@@ -117,6 +129,10 @@ impl Removed {
             targets.extend(entry.names().cloned());
         }
 
+        let was_alias = |target: &Hostname| self.aliases.contains(&(name.clone(), target.clone()));
+        if targets.iter().any(was_alias) {
+            return true;
+        }
         let had_target = |target| self.targets.contains(&(alone.name(), target));
         if targets.is_empty() || targets.into_iter().any(had_target) {
             return self.has_row(&alone);
@@ -124,6 +140,14 @@ impl Removed {
         let address = alone.address();
         address.is_some_and(|address| self.has_address(&alone.name(), address.ip()))
     }
+}
+
+fn aliases_of(row: &HostFields) -> impl Iterator<Item = (Hostname, Hostname)> {
+    let aliases = row
+        .aliases
+        .iter()
+        .filter(|alias| alias.as_str().contains('.'));
+    aliases.map(|alias| (alias.clone(), row.hostname.clone()))
 }
 
 fn keys_of(row: &HostFields) -> Vec<(RecordName, Option<IpAddr>)> {
