@@ -239,8 +239,12 @@ async fn review(
     if place.unbound_places().is_some() && !change.entries.edits.is_empty() {
         change.lines = None;
     }
-    // A draft can last, so the status must name the stale lines meanwhile.
-    report.leaves_lines |= change.lines.is_some() && change.draft.is_some();
+    // A draft can last, so the status must name the stale lines meanwhile. A new one is about to be loaded.
+    let is_lasting = |draft: &String| {
+        let age = files::changed_at(draft.as_ref()).and_then(|time| time.elapsed().ok());
+        age.is_none_or(|age| age >= LOADING_TIME)
+    };
+    report.leaves_lines |= change.lines.is_some() && change.draft.as_ref().is_some_and(is_lasting);
     let is_empty = change.entries.edits.is_empty() && change.lines.is_none();
     Ok((!is_empty).then_some((place, change)))
 }
@@ -331,6 +335,9 @@ const RUN_TIME: Duration = Duration::from_secs(15);
 
 /// A node has judged the entries of a loaded file within this time.
 const JUDGING_TIME: Duration = Duration::from_secs(1);
+
+/// A user or a deployment that has saved a file restarts the resolver within this time.
+const LOADING_TIME: Duration = Duration::from_secs(30);
 
 /// A resolver that its owner restarts is back within this time.
 const RESTART_TIME: Duration = Duration::from_secs(10);

@@ -111,7 +111,7 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     a.run("sleep 4; systemctl stop router-hosts-edits; sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
     a.run(old_hosts);
     deploy(&a, old_options);
-    until_problem(&a, "FOLLOW_OUTDATED", "only just returned");
+    until_problem(&a, "FOLLOW_OUTDATED", "only just loaded");
     a.run("systemctl restart router-hosts-edits");
     until_problem(&a, "FOLLOW_OLD_COPY", "enable it or type it again");
     until_addresses(&a, names, "10.0.0.17 10.0.0.19");
@@ -229,6 +229,22 @@ fn the_job_does_not_put_a_draft_into_force() {
 
     a.run("systemctl restart dnsmasq");
     until_addresses(&a, "nas.lan", "10.0.0.17");
+}
+
+#[test]
+fn a_file_that_was_just_saved_is_no_reason_to_ask_for_a_command() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    form_and_follow(&a, "nas.lan");
+
+    a.run(
+        "echo local=/ads.example/ >/etc/dnsmasq.d/draft
+        router-hosts record add '*.web.lan' A 10.0.0.9",
+    );
+    a.until("grep dnsmasq.d/draft /etc/router-hosts/edits.json");
+    let report = a.run("cat /etc/router-hosts/edits.json");
+    assert!(report.contains(r#""leaves_lines":false"#), "{report}");
 }
 
 #[test]
@@ -479,7 +495,12 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
     until_delay(&a, "LuCI has pending edits");
     assert_eq!(a.run(&format!("{DISABLED} /etc/config/dhcp")), "");
 
-    a.run("echo no-such-option >>/etc/dnsmasq.conf; rm -r /var/run/rpcd");
+    // `apply` without a rollback leaves a snapshot, for whose confirmation rpcd does not wait.
+    a.run(
+        "echo no-such-option >>/etc/dnsmasq.conf
+        echo 'case $* in *confirm*) exit 5 ;; esac' >>/run/tools/ubus
+        mv /var/run/rpcd/uci-1 /var/run/rpcd/snapshot-files",
+    );
     until_delay(&a, "bad option");
     a.run("sed -i /no-such/d /etc/dnsmasq.conf");
     let names = "files.home tv.home wiki.apps.lan";

@@ -39,7 +39,7 @@ pub use commenting::is_statement;
 pub use disabling::{DisabledGroup, Disabling, EntryGroups};
 use item::Item;
 pub use loopback::loopback_entries;
-pub use marks::Marks;
+pub use marks::{Marks, with_marked_lines};
 pub use own_rows::{OwnRow, OwnRows, own_rows};
 pub use uci_return::{
     UCI_FILE, move_directives_to_uci, move_hosts_to_uci, uci_entries, without_uci_entries,

@@ -2,7 +2,7 @@
 //!
 //! `uci commit` drops comments, so a section of router-hosts repeats the last numbers in /etc/config/dhcp.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hosts_formats::mark;
 
@@ -43,6 +43,23 @@ impl Marks {
         }
         text
     }
+}
+
+/// The `text` with its marked entries enabled, and the mark of each of these lines by its number.
+pub fn with_marked_lines(text: &str) -> (String, BTreeMap<u32, u64>) {
+    let mut enabled = String::new();
+    let mut marks = BTreeMap::new();
+    for (line_number, line) in (1..).zip(text.lines()) {
+        match mark::disabled_text(line).zip(mark::number(line)) {
+            Some((entry, number)) if !entry.is_empty() => {
+                marks.insert(line_number, number);
+                enabled += entry;
+            }
+            _ => enabled += line,
+        }
+        enabled.push('\n');
+    }
+    (enabled, marks)
 }
 
 /// The `text` of /etc/config/dhcp with `number` in our section. Each line keeps its position.

@@ -3,9 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dnsmasq::{Key, Line, SYSTEM_HOSTS, Settings};
-use entries::{Marks, Remark, Syntax, Unreadable, loopback_entries, own_rows};
+use entries::{
+    Marks, Remark, SettingsFile, Syntax, Unreadable, loopback_entries, own_rows, with_marked_lines,
+};
 use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::{Address, HostFields, RecordType, Tags};
+
+use crate::keys::keys;
 
 mod list;
 
@@ -32,6 +36,10 @@ pub struct Entries {
     pub marks: BTreeSet<u64>,
     /// The lines that 0.10.0 has disabled, without the `# moved to router-hosts: ` before them, and trimmed.
     pub old_marks: BTreeSet<String>,
+    /// The files that have such lines, each as [`Entry::list`].
+    pub(crate) files_with_old_marks: BTreeSet<String>,
+    /// The mark of each disabled line that still has its text, by the [`keys`] of that entry.
+    pub(crate) disabled: BTreeMap<String, u64>,
 }
 
 /// Rows that only a generated /etc/hosts has, and not its template (ADR 89), each as `NAME TYPE`.
@@ -109,12 +117,18 @@ impl Entries {
             entries.lease_domains.extend(domains);
         }
 
-        let mut marks = Marks::default();
         for list in lists {
+            let mut marks = Marks::default();
             marks.add(list.syntax, &list.text);
+            if !marks.old.is_empty() && matches!(list.location, Location::File(_)) {
+                entries
+                    .files_with_old_marks
+                    .insert(list.location.to_string());
+            }
+            entries.marks.extend(marks.numbers);
+            entries.old_marks.extend(marks.old);
         }
-        entries.marks = marks.numbers;
-        entries.old_marks = marks.old;
+        entries.disabled = disabled_keys(files)?;
         Ok(entries)
     }
 
@@ -144,6 +158,29 @@ impl Entries {
     pub fn keys(&self) -> BTreeSet<String> {
         self.rows.iter().map(|entry| key(&entry.fields)).collect()
     }
+}
+
+/// The value of [`Entries::disabled`].
+fn disabled_keys(mut files: Vec<SettingsFile>) -> Result<BTreeMap<String, u64>, Unreadable> {
+    let mut marks = BTreeMap::new();
+    for file in &mut files {
+        let (text, by_line) = with_marked_lines(&file.text);
+        file.text = text;
+        for (line, mark) in by_line {
+            marks.insert((file.path.clone(), line), mark);
+        }
+    }
+
+    let mut disabled = BTreeMap::new();
+    if marks.is_empty() {
+        return Ok(disabled);
+    }
+    for row in own_rows(&files)?.rows {
+        if let Some(&mark) = marks.get(&(row.path, row.line)) {
+            disabled.extend(keys(&row.fields).map(|key| (key, mark)));
+        }
+    }
+    Ok(disabled)
 }
 
 /// The element of [`Transient`] for a row.
@@ -250,6 +287,13 @@ mod tests {
             assert_eq!(disabled.rows, [], "{line}");
             assert_eq!(disabled.marks, [41].into(), "{line}");
             assert_eq!(disabled.old_marks, [line.to_owned()].into());
+            let rows = read(line).rows;
+            let of_line = rows.iter().flat_map(|entry| keys(&entry.fields));
+            assert_eq!(
+                disabled.disabled,
+                of_line.map(|key| (key, 41)).collect(),
+                "{line}"
+            );
         }
     }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use hosts::{Host, HostEdit, HostFields, Owner, Projection, Tag, Tags};
 
+use crate::claims::rows_of;
 use crate::edits::retag;
+use crate::entries::Entries;
 use crate::keys::EntryName;
 use crate::last_edit::LastEdits;
 use crate::plan::Follower;
@@ -90,6 +92,28 @@ pub fn release_all(hosts: &Projection, is_gone: impl Fn(&str) -> bool) -> Vec<Ho
         }
     }
     edits
+}
+
+/// The keys of the `loaded` entries that a `draft` of the files has lost, although another resolver keeps their names.
+/// The resolver of `owner` needs those rows before it loads the draft.
+pub fn departing(
+    loaded: &Entries,
+    draft: &Entries,
+    hosts: &Projection,
+    owner: &Owner,
+) -> BTreeSet<String> {
+    let drafted = draft
+        .rows
+        .iter()
+        .flat_map(|entry| entry.fields.record_sets());
+    let drafted = BTreeSet::from_iter(drafted);
+    let stays = |row: &Host| !row.is_owned_by(owner) || row.also_in().next().is_some();
+    let mut names = EntryName::all(loaded);
+    names.retain(|name| {
+        let rows = rows_of(hosts, &name.set);
+        !drafted.contains(&name.set) && rows.iter().any(|row| stays(row) && name.equals(row))
+    });
+    names.into_iter().map(|name| name.key).collect()
 }
 
 /// A row with the maximum of tags gets no further one.

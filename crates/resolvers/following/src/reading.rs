@@ -6,7 +6,7 @@ use hosts::{HostFields, Hostname, RecordName};
 use serde::{Deserialize, Serialize};
 
 use crate::entries::{Entries, ROWS_MAX};
-use crate::keys::{EntryName, name_in};
+use crate::keys::{EntryName, keys, name_in};
 
 mod format_17;
 
@@ -93,10 +93,16 @@ impl LastReading {
     /// The disabled entries whose marks have left the files. They count as never disabled.
     pub(crate) fn unmarked(&self, entries: &Entries) -> BTreeSet<&str> {
         let exists = mark_test(entries);
-        let gone = self
-            .disabled
-            .iter()
-            .filter(|(key, mark)| !exists(key, **mark));
+        // Enabling a line of version 0.10 removes its comment. A deployment would remove the others of its file, too.
+        let mut rows = Vec::from_iter(&entries.rows);
+        rows.retain(|entry| entries.files_with_old_marks.contains(&entry.list));
+        let beside_comments =
+            BTreeSet::from_iter(rows.iter().flat_map(|entry| keys(&entry.fields)));
+        let is_enabled =
+            |key: &String, mark| mark == Mark::Comment && beside_comments.contains(key);
+
+        let disabled = self.disabled.iter();
+        let gone = disabled.filter(|(key, mark)| !exists(key, **mark) && !is_enabled(key, **mark));
         gone.map(|(key, _)| key.as_str()).collect()
     }
 
@@ -140,6 +146,13 @@ impl LastReading {
                     next.waiting.insert(key.clone(), waiting.clone());
                 }
                 next.entries.insert(key);
+            }
+        }
+
+        // Another machine may have disabled these lines: one that this one replaces, or the source of a copied file.
+        for (key, number) in &entries.disabled {
+            if !next.entries.contains(key) {
+                next.disabled.insert(key.clone(), Mark::Number(*number));
             }
         }
         next.forget_oldest();

@@ -137,10 +137,14 @@ fn plan_for(
 
 /// `options` are separated by spaces or line ends.
 fn entries(options: &str) -> Entries {
+    entries_in(options.replace(' ', "\n"))
+}
+
+fn entries_in(text: String) -> Entries {
     let file = SettingsFile {
         path: "/etc/dnsmasq.conf".to_owned(),
         syntax: Syntax::Dnsmasq,
-        text: options.replace(' ', "\n"),
+        text,
         is_writable: false,
     };
     Entries::of(&[file.into()]).unwrap()

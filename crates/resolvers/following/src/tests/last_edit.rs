@@ -397,9 +397,17 @@ fn an_entry_that_waits_for_another_writer_counts_after_it_but_not_after_a_later_
 
 #[test]
 fn after_an_upgrade_a_conflict_is_disabled_a_new_entry_counts_and_an_old_comment_is_a_mark() {
-    for (has_comment, cam) in [
-        (true, "cam.lan 10.0.0.5 resolver=x"),
-        (false, "cam.lan 10.0.0.50"),
+    // The line is typed beside its comment, enabled beside another comment, and deployed.
+    for (comment, cam) in [
+        (
+            Some("host-record=cam.lan,10.0.0.5"),
+            "cam.lan 10.0.0.5 resolver=x",
+        ),
+        (
+            Some("host-record=hub.lan,10.0.0.4"),
+            "cam.lan 10.0.0.5 resolver=x",
+        ),
+        (None, "cam.lan 10.0.0.50"),
     ] {
         let mut cluster = Cluster::default();
         cluster.add(host("cam.lan", "10.0.0.50"));
@@ -410,7 +418,8 @@ fn after_an_upgrade_a_conflict_is_disabled_a_new_entry_counts_and_an_old_comment
             "since":{"nas.lan A 10.0.0.7":1},"outdated":[],"given_up":{"cam.lan A 10.0.0.5":2}}}"#;
         x.memory = serde_json::from_str(stored).unwrap();
         let line = "host-record=cam.lan,10.0.0.5";
-        x.old_marks.extend(has_comment.then(|| line.to_owned()));
+        x.comments
+            .extend(comment.map(|entry| format!("# moved to router-hosts: {entry}")));
         x.lines = [NAS, RADIO, line].map(str::to_owned).into();
         assert_eq!(
             x.plan(&cluster).outdated.returned[0].set.name.to_string(),
@@ -541,3 +550,38 @@ fn a_cname_that_equals_an_alias_at_another_site_is_no_conflict() {
 const NAS: &str = "host-record=nas.lan,10.0.0.7";
 const FILES: &str = "cname=files.lan,nas.lan";
 const RADIO: &str = "host-record=radio.lan,10.0.0.6";
+
+#[test]
+fn a_new_machine_knows_the_lines_that_the_one_before_it_has_disabled() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("nas.lan", "10.0.0.70"));
+    let mut x = Resolver::new("x", "", &mut cluster);
+    x.comments = vec![format!(
+        "#{NAS} # router-hosts 41: to enable it, remove only the first #"
+    )];
+    x.save(RADIO, &mut cluster);
+
+    x.deploy(&format!("{NAS} {RADIO}"), &mut cluster);
+    assert_eq!(
+        cluster.rows(),
+        ["nas.lan 10.0.0.70", "radio.lan 10.0.0.6 resolver=x"]
+    );
+    assert_eq!(x.file(), RADIO);
+}
+
+#[test]
+fn a_first_reading_revives_no_removed_alias_beside_an_unknown_address_of_its_host() {
+    let mut cluster = Cluster::default();
+    cluster.add(HostFields {
+        aliases: Aliases::new(vec!["files.lan".parse().unwrap()]).unwrap(),
+        ..host("nas.lan", "10.0.0.70")
+    });
+    let Host { id, .. } = cluster.rows_named("nas.lan").remove(0);
+    let fields = host("nas.lan", "10.0.0.70");
+    cluster
+        .by_user(vec![HostEdit::Replace { id, fields }])
+        .unwrap();
+
+    Resolver::new("x", &format!("{NAS} cname=files.lan,nas.lan"), &mut cluster);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.70"]);
+}

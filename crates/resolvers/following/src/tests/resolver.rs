@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use hosts::{Owner, Projection};
 
-use super::{Cluster, DHCP, entries};
+use super::{Cluster, DHCP, entries_in};
 use crate::{Entries, Follower, Memory, Obstacles, Occasion, Plan, Transient, plan};
 
 pub(super) struct Resolver {
     pub(super) owner: Owner,
     pub(super) lines: Vec<String>,
     pub(super) marks: BTreeSet<u64>,
-    pub(super) old_marks: BTreeSet<String>,
+    /// The further lines of its file.
+    pub(super) comments: Vec<String>,
     /// Pi-hole's settings keep none.
     pub(super) keeps_marks: bool,
     pub(super) obstacles: Obstacles,
@@ -38,7 +39,7 @@ impl Resolver {
             owner: Owner::of_resolver(name),
             lines: Vec::new(),
             marks: BTreeSet::new(),
-            old_marks: BTreeSet::new(),
+            comments: Vec::new(),
             keeps_marks: true,
             obstacles,
             occasion: Occasion::Restore,
@@ -59,6 +60,7 @@ impl Resolver {
     /// Replaces its whole file.
     pub(super) fn deploy(&mut self, options: &str, cluster: &mut Cluster) -> Plan {
         self.marks.clear();
+        self.comments.clear();
         self.save(options, cluster)
     }
 
@@ -114,11 +116,13 @@ impl Resolver {
     }
 
     pub(super) fn entries(&self) -> Entries {
-        Entries {
-            marks: self.marks.clone(),
-            old_marks: self.old_marks.clone(),
-            ..entries(&format!("{DHCP} {}", self.file()))
+        let mut text = format!("{DHCP} {}", self.file()).replace(' ', "\n");
+        for comment in &self.comments {
+            text.extend(["\n", comment]);
         }
+        let mut entries = entries_in(text);
+        entries.marks.extend(&self.marks);
+        entries
     }
 
     fn disable(&mut self, keys: &BTreeSet<String>) {

@@ -107,7 +107,8 @@ impl DnsmasqFiles {
             options.chain(others.iter().cloned()).collect()
         };
 
-        let own = Arc::new(OwnEntries::of_dnsmasq(&with_others(found.options.clone())));
+        let present = with_others(found.options.clone());
+        let own = Arc::new(OwnEntries::of_dnsmasq(&present));
         let (options, unloaded) = self.loaded_options(found.options, started);
         let loading = match started {
             _ if settings.is_pihole => Loading::Generated,
@@ -119,6 +120,7 @@ impl DnsmasqFiles {
             own,
             hosts_template,
             gap: found.gap,
+            draft: unloaded.is_some().then_some(present),
             unloaded: unloaded.map(|path| Location::File(path.into())),
             loading,
             ..Source::default()

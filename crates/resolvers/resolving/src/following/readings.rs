@@ -31,6 +31,8 @@ pub(crate) struct Source {
     pub(crate) gap: Option<FollowFault>,
     /// A file that has other entries now than the resolver has loaded.
     pub(crate) unloaded: Option<Location>,
+    /// All lists as they are now, if there is such a file.
+    pub(crate) draft: Option<Vec<EntryList>>,
     pub(crate) loading: Loading,
     /// For a router with a copy, a text that changes when its backup is restored.
     pub(crate) restored_at: Option<String>,
@@ -70,6 +72,7 @@ pub(super) struct Reading {
     pub(super) entries: Option<Arc<Entries>>,
     pub(super) gap: Option<FollowFault>,
     pub(super) unloaded: Option<String>,
+    pub(super) draft: Option<Arc<Entries>>,
     pub(super) loading: Loading,
     pub(super) restored_at: Option<String>,
     pub(super) provenance: Provenance,
@@ -179,10 +182,16 @@ impl Readings {
 }
 
 fn convert(source: &Source) -> Reading {
+    // An invalid draft is reported once it is loaded.
+    let draft = source
+        .draft
+        .as_deref()
+        .and_then(|lists| Entries::of(lists).ok());
     let mut reading = Reading {
         entries: None,
         gap: source.gap.clone(),
         unloaded: source.unloaded.as_ref().map(Location::to_string),
+        draft: draft.map(Arc::new),
         loading: source.loading,
         restored_at: source.restored_at.clone(),
         provenance: source.provenance,

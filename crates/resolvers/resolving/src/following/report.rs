@@ -180,7 +180,8 @@ impl Moves {
         let (first, others) = outdated.entries.split_first()?;
         // The warning lowers the rank for a virtual IP. An ordinary move needs that rank, but an old copy gives wrong answers.
         let is_due = self.has_old_copy && self.warning_time().is_some();
-        let delay = delay.or_else(|| is_due.then(|| "it has only just returned".to_owned()));
+        let delay =
+            delay.or_else(|| is_due.then(|| "the resolver has only just loaded it".to_owned()));
         let is_waiting = first.obstacle.is_none() && delay.is_some();
         let why = match first.obstacle.clone().or(delay) {
             Some(why) => why,

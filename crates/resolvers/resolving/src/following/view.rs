@@ -16,6 +16,7 @@ pub(super) struct OwnView {
     entries: Mutex<Option<Arc<Entries>>>,
     outdated: watch::Sender<Arc<BTreeSet<String>>>,
     edited: Mutex<BTreeSet<RecordSet>>,
+    departing: Mutex<BTreeSet<String>>,
 }
 
 impl OwnView {
@@ -37,6 +38,7 @@ impl OwnView {
             entries: Mutex::default(),
             outdated: watch::Sender::default(),
             edited: Mutex::default(),
+            departing: Mutex::default(),
         }
     }
 
@@ -62,6 +64,19 @@ impl OwnView {
         self.outdated.send_replace(Arc::new(outdated.clone()));
     }
 
+    /// As [`Self::set_outdated`], for the keys of entries that the user is about to delete.
+    pub(super) fn set_departing(&self, departing: BTreeSet<String>) {
+        let known = self.entries.lock();
+        if *self.departing.lock() == departing {
+            return;
+        }
+        *self.departing.lock() = departing;
+        if let Some(entries) = &*known {
+            let outdated = Arc::clone(&self.outdated.borrow());
+            self.show(entries, &outdated);
+        }
+    }
+
     /// The resolver answers only its entries for these names, also without a quorum. It must have loaded them.
     pub(super) fn set_edited(&self, edited: &BTreeSet<RecordSet>) {
         let known = self.entries.lock();
@@ -82,7 +97,8 @@ impl OwnView {
     }
 
     fn show(&self, entries: &Entries, outdated: &BTreeSet<String>) {
-        let stays = |row: &&HostFields| !keys(row).all(|key| outdated.contains(&key));
+        let leaving = outdated | &self.departing.lock();
+        let stays = |row: &&HostFields| !keys(row).all(|key| leaving.contains(&key));
         let rows = entries.rows.iter().map(|entry| &entry.fields);
         let followed = Some(Arc::new(FollowedEntries {
             owner: self.owner.clone(),

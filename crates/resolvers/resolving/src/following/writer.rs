@@ -198,6 +198,7 @@ impl Writer {
             }
             return Ok(());
         };
+        self.note_draft(entries, reading, &hosts).await?;
         let mut state = self.state().await?;
         if !self.lost_at_boot.is_empty() {
             self.lost_at_boot = &self.lost_at_boot - &entries.keys();
@@ -299,6 +300,25 @@ impl Writer {
         }
         self.node.note_round(reading);
         self.end_request().await
+    }
+
+    /// A name that was pasted into another resolver must not be absent when this one restarts without its entry.
+    async fn note_draft(
+        &self,
+        loaded: &Arc<Entries>,
+        reading: &Reading,
+        hosts: &Arc<Projection>,
+    ) -> Result<(), JoinError> {
+        let mut departing = BTreeSet::new();
+        if let Some(draft) = reading.draft.clone() {
+            let loaded = Arc::clone(loaded);
+            let hosts = Arc::clone(hosts);
+            let owner = self.target.owner.clone();
+            let find = move || following::departing(&loaded, &draft, &hosts, &owner);
+            departing = run_blocking(self.node.handles.work, find).await?;
+        }
+        self.view.set_departing(departing);
+        Ok(())
     }
 
     async fn newest(&self) -> Result<Arc<Projection>, Delay> {
