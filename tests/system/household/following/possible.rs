@@ -159,16 +159,15 @@ impl Model {
         // or from a first deployment with a change.
         let new = &after.file(source).entries;
         let is_right = |(name, data)| last.entries.get(name) == Some(data);
+        let is_blank =
+            |source| self.file(source).entries.is_empty() && self.file(source).disabled.is_empty();
         let is_ambiguous = match act {
             Act::Restore => !new.iter().any(is_right),
-            Act::Revert if file.entries.is_empty() => {
+            Act::Revert if is_blank(source) => {
                 new.iter().any(is_right) && !new.iter().all(is_right)
             }
             Act::Deploy(Some(_)) if new.len() > 1 => {
-                let others = self.deployed_to(source);
-                others
-                    .iter()
-                    .any(|&other| self.file(other).entries.is_empty())
+                self.deployed_to(source).into_iter().any(is_blank)
             }
             _ => false,
         };
