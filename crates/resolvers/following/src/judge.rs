@@ -193,10 +193,11 @@ where
             && !self.is_removed(name)
     }
 
-    /// Whether `rows` have an entry that cannot be disabled, while that of `name` can.
+    /// Whether `rows` have an entry that cannot be disabled, while that of `name` can. A name that was typed in both lives in both.
     fn lives_in_fixed_entry(&self, name: &EntryName<'_>, rows: &[&Host]) -> bool {
         let is_fixed = |row: &&Host| {
-            row.followed_from().is_some() && !row.is_movable() && !self.own.contains(&row.id)
+            let lives_here = self.own.contains(&row.id) || row.is_also_in(self.follower.owner);
+            row.followed_from().is_some() && !row.is_movable() && !lives_here
         };
         rows.iter().any(is_fixed) && !self.fixed.contains_key(&name.entry.group)
     }

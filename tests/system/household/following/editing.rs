@@ -388,8 +388,9 @@ impl Model {
 
     /// The owner chooses read-only to keep the names of a file from other resolvers, and sites to keep them apart.
     fn is_reserved(&self, name: Name, editor: Source) -> bool {
-        let home = self.data.last_edits.homes(name).first();
-        let is_read_only = home.is_some_and(|&home| !self.allows_edits(home));
+        let homes = self.data.last_edits.homes(name);
+        let is_read_only =
+            !homes.contains(&editor) && homes.first().is_some_and(|&home| !self.allows_edits(home));
         is_read_only && self.allows_edits(editor) || self.lives_at_other_site(name, editor)
     }
 
