@@ -1,14 +1,14 @@
 //! The tag of a name that was also typed in another resolver than its home. That resolver inherits the name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{Host, HostEdit, HostFields, Owner, Projection, Tag, Tags};
+use hosts::{FollowedFrom, Host, HostEdit, HostFields, Owner, Projection, Tag, Tags};
 
 use crate::claims::rows_of;
 use crate::edits::retag;
 use crate::entries::Entries;
-use crate::keys::EntryName;
-use crate::last_edit::LastEdits;
+use crate::keys::{EntryName, keys};
+use crate::last_edit::{LastEdits, Typed};
 use crate::plan::Follower;
 
 /// `tags` with those of the heirs of `row`, apart from `owner`.
@@ -73,6 +73,43 @@ pub(crate) fn tag_edits(
         } else {
             continue;
         };
+        if tags != row.tags {
+            edits.push(retag(row, tags));
+        }
+    }
+    edits
+}
+
+/// For each typed CNAME that another resolver has as an alias of the same host, the tag of that resolver by the key. Such a
+/// name moves here, because an alias has no tags, and its former home must inherit it.
+pub(crate) fn of_aliases(last: &LastEdits<'_>) -> BTreeMap<String, String> {
+    let mut heirs = BTreeMap::new();
+    for Typed { name, rows, .. } in &last.typed {
+        let target = name.entry.fields.cname_target();
+        let has_target = |row: &&&Host| row.names().any(|own| Some(own) == target.as_ref());
+        let home = match rows
+            .iter()
+            .find(has_target)
+            .and_then(|row| row.followed_from())
+        {
+            Some(FollowedFrom::Node(node)) => Owner::of_resolver(node),
+            Some(FollowedFrom::Router(router)) => Owner::of_router(router),
+            None => continue,
+        };
+        heirs.insert(name.key.clone(), home.also_tag().to_string());
+    }
+    heirs
+}
+
+/// The edits that give the `own` rows the tags which [`of_aliases`] has found.
+pub(crate) fn owed_tags(heirs: &BTreeMap<String, String>, own: &[&Host]) -> Vec<HostEdit> {
+    let mut edits = Vec::new();
+    if heirs.is_empty() {
+        return edits;
+    }
+    for row in own {
+        let owed = keys(row).filter_map(|key| Tag::parse(heirs.get(&key)?).ok());
+        let tags = with(row.tags.clone(), owed);
         if tags != row.tags {
             edits.push(retag(row, tags));
         }

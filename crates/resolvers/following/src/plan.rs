@@ -204,6 +204,7 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     if !edits.is_empty() {
         if let Some(prepared) = &mut plan.memory.reading {
             prepared.note_written(&written, &names);
+            prepared.heirs.extend(heirs::of_aliases(&last));
         }
         return plan.preparing(edits, typed_rows);
     }
@@ -260,7 +261,7 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
         }
     }
 
-    let next = next_reading(entries, &names, &last, &refused, follower);
+    let mut next = next_reading(entries, &names, &last, &refused, follower);
     if follower.occasion == Occasion::Reading
         && let Some(stored) = follower.stored()
     {
@@ -270,6 +271,8 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     if plan.edits.is_empty() {
         let live = Vec::from_iter(names.iter().filter(|name| !is_outdated(name.entry)));
         plan.edits = heirs::tag_edits(&live, &next.typed, &last, hosts, follower);
+        plan.edits.extend(heirs::owed_tags(&next.heirs, &own));
+        next.heirs.clear();
     }
     plan.forgets_outdated = follower
         .stored()

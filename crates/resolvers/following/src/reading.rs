@@ -23,6 +23,8 @@ pub struct LastReading {
     pub(crate) waiting: BTreeMap<String, Waiting>,
     /// The entries that were disabled, while their marks exist.
     pub(crate) disabled: BTreeMap<String, Mark>,
+    /// The tags that the rows of these entries must still get.
+    pub(crate) heirs: BTreeMap<String, String>,
     /// [`Entries::marks`] of this reading.
     pub(crate) marks: BTreeSet<u64>,
     /// [`Entries::lacks_dhcp`] of this reading.
@@ -117,6 +119,7 @@ impl LastReading {
         let mut next = Self {
             entries: names.iter().map(|name| name.key.clone()).collect(),
             disabled: self.disabled.clone(),
+            heirs: self.heirs.clone(),
             marks: entries.marks.clone(),
             lacks_dhcp: entries.lacks_dhcp,
             ..Self::default()

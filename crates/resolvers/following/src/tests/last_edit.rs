@@ -585,3 +585,40 @@ fn a_first_reading_revives_no_removed_alias_beside_an_unknown_address_of_its_hos
     Resolver::new("x", &format!("{NAS} cname=files.lan,nas.lan"), &mut cluster);
     assert_eq!(cluster.rows(), ["nas.lan 10.0.0.70"]);
 }
+
+#[test]
+fn a_cname_that_is_pasted_without_its_host_and_taken_back_stays() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    let before = cluster.rows();
+
+    // x is off meanwhile.
+    y.save(FILES, &mut cluster);
+    y.save("", &mut cluster);
+    assert_eq!(cluster.rows_named("files.lan").len(), 1);
+    x.run(&mut cluster);
+    assert_eq!(cluster.rows(), before);
+
+    // After a cut, the name lives only in y.
+    y.save(FILES, &mut cluster);
+    x.run(&mut cluster);
+    x.save(NAS, &mut cluster);
+    assert_eq!(cluster.rows_named("files.lan").len(), 1);
+    y.save("", &mut cluster);
+    assert_eq!(cluster.rows_named("files.lan"), []);
+}
+
+#[test]
+fn a_name_of_a_read_only_resolver_changes_where_it_was_typed_too() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::with(Obstacles::read_only(), "x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", RADIO, &mut cluster);
+    y.save(&format!("{RADIO} {NAS}"), &mut cluster);
+    y.save(
+        &format!("{RADIO} host-record=nas.lan,10.0.0.17"),
+        &mut cluster,
+    );
+    assert_eq!(x.run(&mut cluster).outdated.entries.len(), 1);
+    assert_eq!(cluster.rows()[0], "nas.lan 10.0.0.17 resolver=y");
+}
