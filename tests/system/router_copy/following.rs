@@ -75,7 +75,9 @@ fn the_backup_of_a_router_deletes_no_later_name() {
 
     // `sysupgrade -r` reloads nothing.
     enter(&router, "radio.lan", "10.0.0.8");
-    router.run(restore);
+    // BusyBox shows the times of files in whole seconds, so the restore must not be in that of the reload.
+    let is_later = "[ $(date +%s) -gt $(($(date -r /var/etc/dnsmasq.conf.main +%s) + 1)) ]";
+    router.run(&format!("until {is_later}; do sleep 1; done; {restore}"));
     until_problem(&node, "FOLLOW_NOT_LOADED", "192.168.1.2");
     router.run("/etc/init.d/dnsmasq reload");
     until_released("radio.lan");
