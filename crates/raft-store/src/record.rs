@@ -74,7 +74,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 17;
+pub const FORMAT: u32 = 18;
 
 /// The first format.
 const FIRST: u32 = 1;

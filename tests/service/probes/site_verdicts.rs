@@ -94,6 +94,6 @@ async fn after_an_upgrade_the_level_rises_without_a_change_but_not_at_once() {
     sleep(Duration::from_secs(100)).await;
     assert_eq!(level(&cluster), FormatLevel::SITE_VERDICTS - 1);
     sleep(Duration::from_secs(20)).await;
-    until(async || level(&cluster) == FormatLevel::SITE_VERDICTS).await;
+    until(async || level(&cluster) >= FormatLevel::SITE_VERDICTS).await;
     cluster.end().await;
 }
