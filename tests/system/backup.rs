@@ -52,7 +52,7 @@ fn a_backup_under_writes_has_everything_and_any_node_with_the_key_makes_one() {
     let made = create(&cli, &path, &[]);
     writers.until_more(1);
     writers.stop();
-    assert!(made.stderr.contains("keep the file private"), "{made:?}");
+    assert!(!made.stderr.contains("keep the file private"), "{made:?}");
     assert_eq!(
         fs::metadata(&path).unwrap().permissions().mode() & 0o777,
         0o600

@@ -1,8 +1,11 @@
 //! The file format of a backup, and the names of backups in a directory.
 //!
 //! ```text
-//! RHBACKUP1\n | Raft snapshot | trailer: JSON | its length: u32, little-endian | SHA-256 of everything before
+//! RHBACKUP1\n | Raft snapshot | secrets | trailer: JSON | its length: u32, little-endian | SHA-256 of everything before
 //! ```
+//!
+//! The snapshot has the state [without its secrets](crate::Projection::without_secrets). Their rows follow it, encrypted
+//! with the recovery key. Up to version 0.10, they are in the snapshot.
 //!
 //! The hash detects damage. Only the encrypted authority proves that a backup is genuine: it is bound to the
 //! [state hash](Checked::state_hash).
@@ -33,7 +36,7 @@ pub struct Trailer {
     pub created_at_ms: u64,
     /// The version of that node.
     pub version: String,
-    /// The digest of the projection.
+    /// The digest of the projection, with its secrets.
     pub digest: String,
     /// The number of hosts.
     pub hosts: u64,
@@ -53,6 +56,10 @@ pub struct Trailer {
     /// The authority once more, bound to the state hash and these rules. Earlier versions must be able to open the first copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub domain_rules_seal: Option<String>,
+    /// The length of the encrypted secrets; 0 without an authority. `None`: the snapshot has them as plain text.
+    /// `deploy/openwrt/sysupgrade.sh` looks for this name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secrets_bytes: Option<u32>,
 }
 
 impl Trailer {
@@ -79,17 +86,17 @@ impl Encoder {
         Self(hasher)
     }
 
-    /// Adds the next bytes of the Raft snapshot.
+    /// Adds the next bytes of the Raft snapshot, or of the secrets.
     pub fn add(&mut self, bytes: &[u8]) {
         self.0.add(bytes);
     }
 
-    /// The hash so far: after the snapshot, the [state hash](Checked::state_hash).
+    /// The hash so far: after the secrets, the [state hash](Checked::state_hash).
     pub fn state_hash(&self) -> [u8; HASH_BYTES] {
         self.0.clone().finish()
     }
 
-    /// The bytes after the snapshot.
+    /// The bytes after the secrets.
     pub fn end(mut self, trailer: &Trailer) -> Vec<u8> {
         let mut end = serde_json::to_vec(trailer).expect("a trailer has only texts and numbers");
         let len = u32::try_from(end.len()).unwrap_or(u32::MAX);
@@ -106,7 +113,9 @@ pub struct Checked {
     pub trailer: Trailer,
     /// The offsets of the Raft snapshot.
     pub snapshot: Range<u64>,
-    /// The SHA-256 of the file up to the end of the snapshot.
+    /// The offsets of the encrypted secrets.
+    pub secrets: Range<u64>,
+    /// The SHA-256 of the file up to the trailer.
     pub state_hash: [u8; HASH_BYTES],
 }
 
@@ -155,15 +164,15 @@ pub fn check(file: &mut (impl Read + Seek)) -> Result<Checked, InvalidBackup> {
     file.read_exact(&mut length)?;
     file.read_exact(&mut hash)?;
     let trailer_len = u32::from_le_bytes(length);
-    let snapshot_end = trailer_end.checked_sub(trailer_len.into());
-    let snapshot_end = snapshot_end.filter(|end| *end >= START && trailer_len <= TRAILER_BYTES_MAX);
-    let snapshot_end = snapshot_end.ok_or(NO_END)?;
+    let state_end = trailer_end.checked_sub(trailer_len.into());
+    let state_end = state_end.filter(|end| *end >= START && trailer_len <= TRAILER_BYTES_MAX);
+    let state_end = state_end.ok_or(NO_END)?;
 
     let mut encoder = Encoder::after_magic();
     file.seek(SeekFrom::Start(START))?;
-    let mut snapshot = file.by_ref().take(snapshot_end - START);
+    let mut state = file.by_ref().take(state_end - START);
     let mut piece = Vec::with_capacity(PIECE_BYTES);
-    while snapshot
+    while state
         .by_ref()
         .take(PIECE_BYTES as u64)
         .read_to_end(&mut piece)?
@@ -180,10 +189,17 @@ pub fn check(file: &mut (impl Read + Seek)) -> Result<Checked, InvalidBackup> {
     if encoder.0.finish() != hash {
         return Err(InvalidBackup::Damaged("its checksum does not match"));
     }
-    let trailer = serde_json::from_slice(&trailer);
+
+    let trailer: Trailer = serde_json::from_slice(&trailer).map_err(|_| INVALID_SUMMARY)?;
+    let secrets_bytes = u64::from(trailer.secrets_bytes.unwrap_or(0));
+    if secrets_bytes > SECRETS_BYTES_MAX.min(state_end - START) {
+        return Err(INVALID_SUMMARY);
+    }
+    let snapshot_end = state_end - secrets_bytes;
     Ok(Checked {
-        trailer: trailer.map_err(|_| InvalidBackup::Damaged("its summary is not valid"))?,
+        trailer,
         snapshot: START..snapshot_end,
+        secrets: snapshot_end..state_end,
         state_hash,
     })
 }
@@ -265,6 +281,9 @@ pub const BACKUP_BYTES_MAX: u64 = (4 << 30) + (1 << 20);
 /// A trailer has about 2 KB for each copy of the authority, and up to 48 KB of domain rules.
 const TRAILER_BYTES_MAX: u32 = 64 * 1024;
 
+/// The trust table has a few hundred rows with secrets, of some hundred bytes each.
+const SECRETS_BYTES_MAX: u64 = 1 << 20;
+
 const PIECE_BYTES: usize = 64 * 1024;
 const HASH_BYTES: usize = 32;
 
@@ -272,3 +291,4 @@ const HASH_BYTES: usize = 32;
 const START: u64 = MAGIC.len() as u64;
 
 const NO_END: InvalidBackup = InvalidBackup::Damaged("its end is missing");
+const INVALID_SUMMARY: InvalidBackup = InvalidBackup::Damaged("its summary is not valid");

@@ -14,6 +14,7 @@ mod machine;
 mod pinned_key;
 mod rejection;
 mod router;
+mod secrets;
 mod setting;
 mod table;
 mod web_root;

@@ -59,6 +59,7 @@ pub use self::proposal::{
 };
 pub(crate) use self::proposal::{encode_change, reply_of_parts};
 pub use self::rejection::{decode_rejection, encode_rejection};
+pub(crate) use self::row::encode_backup_head;
 pub use self::row::{
     PositionRow, SnapshotHead, SnapshotTail, decode_host_row, decode_position_row,
     decode_request_row, decode_snapshot_head, decode_snapshot_tail, encode_host_row,
@@ -142,6 +143,9 @@ const RESERVATIONS: u32 = FormatLevel::RESERVATIONS;
 
 /// Adds the upstream servers to the row of a machine.
 const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
+
+/// Moves the secrets out of the snapshot of a backup.
+const SEALED_BACKUPS: u32 = 18;
 
 /// What a member reads that has not reported its format: that of version 0.10.0, the oldest that can be a member.
 pub const UNREPORTED: u32 = 17;

@@ -21,7 +21,7 @@ mod writer;
 
 pub(crate) use self::directory::{Current, Origin, file_name, open_file};
 pub use self::directory::{OpenSnapshotsError, Snapshots};
-pub use self::embedded::{load_embedded, write_embedded};
+pub use self::embedded::{decode_trust_rows, encode_trust_rows, load_embedded, write_embedded};
 pub use self::error::SnapshotError;
 pub use self::file::SnapshotFile;
 pub use self::incoming::IncomingSnapshot;

@@ -5,6 +5,7 @@ use std::io::Cursor;
 
 use hosts::Timestamp;
 use hosts::backup::{FileName, Trailer, check};
+use hosts::trust::Proof;
 use identity::issue::Authority;
 use identity::recovery_key::RecoveryKey;
 use identity::uri_name::ClusterId;
@@ -76,6 +77,53 @@ fn the_recovery_key_proves_the_domain_rules() {
             matches!(altered.fault, BackupFault::WrongKey),
             "{altered:?}"
         );
+    }
+}
+
+#[test]
+fn only_the_recovery_key_opens_the_secrets_and_a_backup_without_a_key_has_none() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let machine = one_node(&home);
+    let cli = machine.client();
+    cli.line("token create ci --role viewer").json();
+    let [path, local] = ["a.backup", "local.backup"].map(|name| home.path().join(name));
+    create(&cli, &path, &[]).json();
+    create(&cli, &local, &["--consistency", "local"]).json();
+    let key = RecoveryKey::find(cli.line("backup key").stdout.as_bytes()).unwrap();
+
+    let hash_in = |file, key| {
+        let backup = open(file, key, None).unwrap();
+        match backup.state.projection.login("ci").unwrap().proof {
+            Proof::Token { secret, .. } => *secret.unwrap().as_bytes(),
+            Proof::Account { .. } => panic!("ci is a token"),
+        }
+    };
+    let hash = hash_in(&path, Some(&key));
+    assert_ne!(hash, [0; 32]);
+    for file in [&path, &local] {
+        assert_eq!(hash_in(file, None), [0; 32]);
+        let bytes = fs::read(file).unwrap();
+        assert!(bytes.windows(hash.len()).all(|window| window != hash));
+    }
+
+    // A restore must never take the blanks for the secrets, whatever the summary says.
+    let (snapshot, trailer) = parts(&fs::read(&path).unwrap());
+    let length = trailer.secrets_bytes.unwrap();
+    let without = &snapshot[..snapshot.len() - length as usize];
+    for (bytes, secrets_bytes) in [
+        (&snapshot[..], None),
+        (&snapshot[..], Some(0)),
+        (&snapshot[..], Some(length - 1)),
+        (&snapshot[..], Some(u32::MAX)),
+        (without, None),
+    ] {
+        let altered = Trailer {
+            secrets_bytes,
+            ..trailer.clone()
+        };
+        fs::write(&path, joined(bytes, &altered)).unwrap();
+        assert!(open(&path, Some(&key), None).is_err(), "{secrets_bytes:?}");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::net::TcpListener;
 
+use identity::recovery_key::RecoveryKey;
 use serde_json::json;
 
 use super::restore::Saved;
@@ -125,19 +126,11 @@ fn only_a_backup_has_the_key_and_a_restore_without_the_recovery_key_names_the_lo
 
     let saved = Saved::of(&home, &cli);
     let file = saved.with_key()[2];
-    assert!(
-        cli.run(&["backup", "create", file])
-            .stderr
-            .contains("keys with which nodes give routers")
-    );
-    let backup = fs::read(file).unwrap();
-    // The stored login has the user, no host key, and then the tag and the length of the key.
-    let at = backup
-        .windows(6)
-        .position(|it| it == b"root\x22\x40")
-        .unwrap()
-        + 6;
-    let seed = &backup[at..at + 32];
+    cli.run(&["backup", "create", file]).json();
+    let key = RecoveryKey::find(cli.line("backup key").stdout.as_bytes()).unwrap();
+    let backup = membership::recovery::backup::open(file.as_ref(), Some(&key), None).unwrap();
+    let routers = backup.state.projection.routers();
+    let seed = &routers[0].login.as_ref().unwrap().key.0[..32];
     let as_numbers = format!("{:?}", &seed[..6]).replace(['[', ']'], "");
     let mut shown = vec![
         printed.stdout,

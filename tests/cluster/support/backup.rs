@@ -50,10 +50,10 @@ pub(crate) fn path_of(made: &CommandOutput) -> PathBuf {
     made.json()["path"].as_str().unwrap().into()
 }
 
-/// The snapshot and the trailer of a backup.
+/// The snapshot with the secrets, and the trailer of a backup.
 pub(crate) fn parts(backup: &[u8]) -> (Vec<u8>, Trailer) {
     let checked = check(&mut Cursor::new(backup)).unwrap();
-    let end = usize::try_from(checked.snapshot.end).unwrap();
+    let end = usize::try_from(checked.secrets.end).unwrap();
     (backup[MAGIC.len()..end].to_vec(), checked.trailer)
 }
 

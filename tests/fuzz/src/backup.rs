@@ -38,7 +38,9 @@ pub fn run(bytes: &[u8]) {
 fn read(file: &[u8]) {
     match check(&mut Cursor::new(file)) {
         Ok(checked) => {
-            let end = usize::try_from(checked.snapshot.end).unwrap();
+            assert!(checked.snapshot.start <= checked.snapshot.end);
+            assert_eq!(checked.snapshot.end, checked.secrets.start);
+            let end = usize::try_from(checked.secrets.end).unwrap();
             assert_eq!(checked.state_hash, hosts::sha256(file.get(..end).unwrap()));
             let shorter = file.split_last().unwrap().1;
             assert!(check(&mut Cursor::new(shorter)).is_err());

@@ -51,11 +51,12 @@ Examples:
 
 const CREATE_HELP: &str = "\
 A backup has hosts, records, failover names, history, snapshots, access, routers and alarm URLs.
-Only the cluster's CA key is encrypted, with the recovery key.
+Its secrets are encrypted with the recovery key: the CA key, the routers' keys, the alarm
+URLs, and the hashes of passwords and tokens.
 
 In a directory, nothing is written if a backup has the same state. Older backups are
 deleted after the new one is verified. With --consistency local, no quorum is needed;
-that backup lacks the CA key, and deletes no other.
+that backup lacks these secrets, and deletes no other.
 
 Examples:
   router-hosts backup create home.backup

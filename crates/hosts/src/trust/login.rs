@@ -205,6 +205,16 @@ impl Login {
         matches!(self.proof, Proof::Token { ends: Some(end), .. } if end <= now)
     }
 
+    /// A copy with zeros in place of its hash.
+    pub(super) fn without_hashes(&self) -> Self {
+        let mut login = self.clone();
+        match &mut login.proof {
+            Proof::Account { password, .. } => *password = password.map(|_| PasswordHash([0; 48])),
+            Proof::Token { secret, .. } => *secret = secret.map(|_| Sha256::from_bytes([0; 32])),
+        }
+        login
+    }
+
     pub(super) const fn is_revoked(&self) -> bool {
         matches!(self.proof, Proof::Token { secret: None, .. })
     }

@@ -108,8 +108,17 @@ pub fn decode_position_row(bytes: &Bytes) -> Result<PositionRow, DecodeError> {
 
 /// Encodes the head of a snapshot.
 pub fn encode_snapshot_head(head: &SnapshotHead) -> Bytes {
+    encode_head(head, head.position.format())
+}
+
+/// Encodes the head of the snapshot in a backup. An earlier version must refuse it: it would restore the blank secrets.
+pub(crate) fn encode_backup_head(head: &SnapshotHead) -> Bytes {
+    encode_head(head, head.position.format().max(super::SEALED_BACKUPS))
+}
+
+fn encode_head(head: &SnapshotHead, format: u32) -> Bytes {
     encoded(&HeadRecord {
-        format: head.position.format(),
+        format,
         cluster: head.cluster.store(),
         position: Some(head.position.store()),
     })

@@ -6,10 +6,16 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::{fmt, io};
 
+use bytes::Bytes;
+use hosts::Row;
+use hosts::trust::TrustRow;
+
 use super::{SnapshotError, reader, writer};
 use crate::applied::Applied;
 use crate::disk::DiskFile;
 use crate::memory_limit::MemoryLimit;
+use crate::record::encode_backup_head;
+use crate::row_codec;
 
 /// Passes the snapshot of `state` to `take`, frame by frame. Blocks.
 ///
@@ -20,7 +26,29 @@ pub fn write_embedded(
     state: &Applied,
     take: &mut (dyn FnMut(&[u8]) -> io::Result<()> + Send + Sync),
 ) -> io::Result<()> {
-    writer::write(&mut Stream(take), cluster, state).map(drop)
+    writer::write_with(&mut Stream(take), cluster, state, encode_backup_head).map(drop)
+}
+
+/// Encodes rows of the trust table that are kept apart from a snapshot.
+pub fn encode_trust_rows(rows: Vec<TrustRow>) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for row in rows {
+        row_codec::put(&mut bytes, &Row::Trust(row));
+    }
+    bytes
+}
+
+/// The reverse of [`encode_trust_rows`]; `None` for other bytes.
+pub fn decode_trust_rows(bytes: Vec<u8>) -> Option<Vec<TrustRow>> {
+    let mut bytes = Bytes::from(bytes);
+    let mut rows = Vec::new();
+    while !bytes.is_empty() {
+        let Row::Trust(row) = row_codec::take(&mut bytes).ok()?.decode().ok()? else {
+            return None;
+        };
+        rows.push(row);
+    }
+    Some(rows)
 }
 
 /// Reads the snapshot of `cluster` at the offsets `range` of `file`, and builds its state. Blocks.

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use bytes::Bytes;
 use hosts::Row;
 
 use super::frame::{Kind, MAGIC, framed};
@@ -13,12 +14,23 @@ use crate::row_codec;
 
 /// Writes the snapshot of `state` to a new file and flushes it. Returns its length in bytes.
 pub(super) fn write(file: &mut dyn DiskFile, cluster: u128, state: &Applied) -> io::Result<u64> {
-    let mut writer = Writer::new(file);
-    writer.raw(MAGIC)?;
-    writer.head(&SnapshotHead {
+    write_with(file, cluster, state, encode_snapshot_head)
+}
+
+/// As [`write()`], with this encoding of the head.
+pub(super) fn write_with(
+    file: &mut dyn DiskFile,
+    cluster: u128,
+    state: &Applied,
+    encode_head: fn(&SnapshotHead) -> Bytes,
+) -> io::Result<u64> {
+    let head = SnapshotHead {
         cluster,
         position: state.position_row(),
-    })?;
+    };
+    let mut writer = Writer::new(file);
+    writer.raw(MAGIC)?;
+    writer.single(Kind::Head, &encode_head(&head))?;
     for row in state.projection.rows() {
         writer.row(&row)?;
     }
@@ -54,10 +66,6 @@ impl<'a> Writer<'a> {
         self.crc = crc32c::crc32c_append(self.crc, bytes);
         self.len += bytes.len() as u64;
         Ok(())
-    }
-
-    fn head(&mut self, head: &SnapshotHead) -> io::Result<()> {
-        self.single(Kind::Head, &encode_snapshot_head(head))
     }
 
     fn single(&mut self, kind: Kind, content: &[u8]) -> io::Result<()> {

@@ -1,10 +1,10 @@
-//! The recovery key, which encrypts the key of the cluster's authority in a backup.
+//! The recovery key, which encrypts the key of the cluster's authority and the other secrets in a backup.
 //!
 //! It has 128 bits and is derived from the authority's private key with HKDF-SHA256 (RFC 5869). So every voter can
 //! derive it, no node stores it, and it changes with the authority. Its text is `rhk1-`, then the bits and a
 //! checksum in Crockford's base 32.
 
-use std::fmt;
+use std::{fmt, io};
 
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hkdf::{HKDF_SHA256, Salt};
@@ -60,12 +60,32 @@ impl RecoveryKey {
 
     /// Decrypts what [`seal`] has returned. `None`: this is another key, or `sealed` or `state_hash` differ.
     pub fn open(&self, sealed: &str, state_hash: &[u8], cluster: ClusterId) -> Option<Authority> {
-        let (mut bytes, _) = base32::decode(sealed)?;
-        let (salt, encrypted) = bytes.split_at_mut_checked(SALT_BYTES)?;
-        let (cipher, nonce) = self.cipher(salt);
-        let plain = cipher.open_in_place(nonce, Aad::from(state_hash), encrypted);
-        let (certificate, key) = str::from_utf8(plain.ok()?).ok()?.split_once(SEPARATOR)?;
+        let (bytes, _) = base32::decode(sealed)?;
+        let plain = self.decrypt(&bytes, state_hash)?;
+        let (certificate, key) = str::from_utf8(&plain).ok()?.split_once(SEPARATOR)?;
         Authority::from_pem(cluster, certificate, key).ok()
+    }
+
+    /// Encrypts `plain` with ChaCha20-Poly1305 (RFC 8439), and binds it to `context`. Returns a salt and the encrypted bytes.
+    ///
+    /// # Errors
+    /// The system returns no random numbers.
+    pub fn encrypt(&self, mut plain: Vec<u8>, context: &[u8]) -> io::Result<Vec<u8>> {
+        let mut salt = [0; SALT_BYTES];
+        getrandom::fill(&mut salt).map_err(|cause| io::Error::other(cause.to_string()))?;
+        let (cipher, nonce) = self.cipher(&salt);
+        let sealed = cipher.seal_in_place_append_tag(nonce, Aad::from(context), &mut plain);
+        sealed.expect("the secrets of a cluster are far below the limit of ChaCha20");
+        Ok([salt.as_slice(), &plain].concat())
+    }
+
+    /// The reverse of [`Self::encrypt`]. `None`: this is another key, or `sealed` or `context` differ.
+    pub fn decrypt(&self, sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+        let (salt, encrypted) = sealed.split_at_checked(SALT_BYTES)?;
+        let (cipher, nonce) = self.cipher(salt);
+        let mut bytes = encrypted.to_vec();
+        let plain = cipher.open_in_place(nonce, Aad::from(context), &mut bytes);
+        Some(plain.ok()?.to_vec())
     }
 
     /// Each salt gives another key, which encrypts one message. So the nonce can be constant.
@@ -77,22 +97,15 @@ impl RecoveryKey {
     }
 }
 
-/// Encrypts the key and the certificate of `authority` with its recovery key and ChaCha20-Poly1305 (RFC 8439), and
-/// binds them to `state_hash`. Returns the salt and the encrypted bytes, in base 32.
+/// [Encrypts](RecoveryKey::encrypt) the key and the certificate of `authority` with its recovery key, and binds them to
+/// `state_hash`. The result is in base 32.
 ///
 /// # Errors
 /// The system returns no random numbers.
-pub fn seal(authority: &Authority, state_hash: &[u8]) -> std::io::Result<String> {
-    let mut salt = [0; SALT_BYTES];
-    getrandom::fill(&mut salt).map_err(|cause| std::io::Error::other(cause.to_string()))?;
-    let (cipher, nonce) = RecoveryKey::of(authority).cipher(&salt);
-    let mut bytes =
-        format!("{}{SEPARATOR}{}", authority.ca_pem(), authority.key_pem()).into_bytes();
-    let sealed = cipher.seal_in_place_append_tag(nonce, Aad::from(state_hash), &mut bytes);
-    sealed.expect("a key and a certificate are far below the limit of ChaCha20");
-    Ok(base32::encode(
-        &[salt.as_slice(), bytes.as_slice()].concat(),
-    ))
+pub fn seal(authority: &Authority, state_hash: &[u8]) -> io::Result<String> {
+    let plain = format!("{}{SEPARATOR}{}", authority.ca_pem(), authority.key_pem());
+    let sealed = RecoveryKey::of(authority).encrypt(plain.into_bytes(), state_hash)?;
+    Ok(base32::encode(&sealed))
 }
 
 fn derive(salt: &[u8], secret: &[u8], purpose: &[u8]) -> [u8; 32] {

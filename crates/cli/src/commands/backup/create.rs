@@ -59,14 +59,8 @@ pub(super) async fn run(
             .unwrap_or_default(),
     };
     match (client.report_backup(report).await, &made) {
+        #[cfg(feature = "node")]
         (Ok(answer), Ok(_)) => {
-            if answer.has_destinations {
-                output.note("keep the file private: it has the URLs for alarms");
-            }
-            if answer.has_router_keys {
-                output.note("keep the file private: it has the keys with which nodes give routers their names");
-            }
-            #[cfg(feature = "node")]
             super::schedule::store_timer(directory, answer.lacks_schedule, client).await?;
         }
         (Err(failure), Ok(_)) => {
@@ -75,7 +69,7 @@ pub(super) async fn run(
                 failure.message
             )));
         }
-        (_, Err(_)) => {}
+        _ => {}
     }
     made
 }
@@ -146,8 +140,8 @@ async fn make(
             None => output.note("older backups stay: `--keep N` deletes all but the newest N"),
         }
     }
-    if trailer.accounts > 0 {
-        output.note("keep the file private: it has the password hashes of the accounts");
+    if trailer.secrets_bytes.is_none() {
+        output.note("keep the file private: an earlier version has made it, so its secrets are not encrypted");
     }
     match (trailer.has_authority_key(), consistency) {
         (true, _) => {}

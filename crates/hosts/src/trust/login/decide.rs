@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use super::{
     Login, LoginAction, LoginChanged, LoginCommand, LoginKind, LoginName, LoginRejection,
-    LoginVerb, PasswordHash, Proof, key_of,
+    LoginVerb, Proof, key_of,
 };
-use crate::digest::Sha256;
 use crate::limits::REVOKED_TOKEN_KEPT;
 use crate::projection::Projection;
 use crate::trust::decide::{TrustDraft, cancelled};
@@ -21,7 +20,7 @@ pub(in crate::trust) fn draft(
     let (verb, login) = changed(hosts, command, stamp)?;
     let answer = Arc::new(LoginChanged {
         verb,
-        login: without_hashes(login.clone()),
+        login: login.without_hashes(),
     });
     let old = hosts.trust().login_row(&login.key());
     let mut events = vec![match verb {
@@ -183,12 +182,4 @@ fn find(hosts: &Projection, name: &LoginName, kind: LoginKind) -> Result<Login, 
         (None, LoginKind::Account) => Err(LoginRejection::NoAccount(name.clone())),
         (None, LoginKind::Token) => Err(LoginRejection::NoToken(name.clone())),
     }
-}
-
-fn without_hashes(mut login: Login) -> Login {
-    match &mut login.proof {
-        Proof::Account { password, .. } => *password = password.map(|_| PasswordHash([0; 48])),
-        Proof::Token { secret, .. } => *secret = Some(Sha256::from_bytes([0; 32])),
-    }
-    login
 }

@@ -197,8 +197,6 @@ impl ClusterApi {
             lacks_schedule: hosts
                 .backup_schedule()
                 .is_none_or(|it| hosts.is_revoked(&it.by)),
-            has_destinations: hosts.destinations().next().is_some(),
-            has_router_keys: hosts.routers().iter().any(|it| it.login.is_some()),
         }))
     }
 }

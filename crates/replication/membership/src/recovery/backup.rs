@@ -3,18 +3,23 @@
 use hosts::backup::{self, Encoder, InvalidBackup, MAGIC, Trailer};
 use hosts::error_chain::causes;
 use hosts::memory::OverMemory;
-use hosts::trust::LoginKind;
+use hosts::trust::{LoginKind, TrustRow};
 use hosts::{Projection, Timestamp};
 use identity::issue::Authority;
 use identity::recovery_key::{RecoveryKey, seal};
 use identity::uri_name::ClusterId;
 use raft_store::record::DecodeError;
-use raft_store::snapshot::{SnapshotError, load_embedded, write_embedded};
+use raft_store::snapshot::{
+    SnapshotError, decode_trust_rows, encode_trust_rows, load_embedded, write_embedded,
+};
 use raft_store::{Applied, MemoryLimit};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use third_vote::is_third_vote;
 
 /// A verified backup.
@@ -24,8 +29,8 @@ pub struct Backup {
     pub trailer: Trailer,
     /// The cluster that it was made of.
     pub cluster: ClusterId,
-    /// The state, with its last log entry and its members.
-    pub state: Applied,
+    /// The state, with its last log entry and its members. Without the authority, its secrets may be blank.
+    pub state: Arc<Applied>,
     /// The authority that signed, if a recovery key was given. It proves that the state is genuine.
     pub authority: Option<Authority>,
 }
@@ -68,7 +73,7 @@ pub enum BackupFault {
     WrongKey,
 }
 
-/// Verifies the backup at `path`, loads its state within `memory_bytes`, and decrypts its authority with `key`.
+/// Verifies the backup at `path`, loads its state within `memory_bytes`, and decrypts its authority and secrets with `key`.
 ///
 /// # Errors
 /// The file is not an intact backup that this version reads, or `key` does not fit.
@@ -112,8 +117,23 @@ fn load(
         }
     };
     let state = load_embedded(path, &file, checked.snapshot, cluster.as_u128(), memory);
-    let state = state.map_err(fault_of)?;
+    let mut state = Arc::new(state.map_err(fault_of)?);
+    let mut digest = state.projection.digest().to_string();
+    match (trailer.secrets_bytes, key) {
+        (None, _) => {}
+        // It covers the secrets, so it cannot be checked.
+        (Some(_), None) => digest.clone_from(&trailer.digest),
+        (Some(_), Some(key)) => {
+            let secrets = read_secrets(&file, checked.secrets, key)?;
+            let projection = Projection::clone(&state.projection).with_secrets(secrets);
+            digest = projection.digest().to_string();
+            state = state.with_projection(projection);
+        }
+    }
+
     let expected = Trailer {
+        digest,
+        secrets_bytes: trailer.secrets_bytes,
         version: trailer.version.clone(),
         authority: trailer.authority.clone(),
         domain_rules: trailer.domain_rules.clone(),
@@ -131,6 +151,22 @@ fn load(
     })
 }
 
+fn read_secrets(
+    file: &File,
+    offsets: Range<u64>,
+    key: &RecoveryKey,
+) -> Result<Vec<TrustRow>, BackupFault> {
+    let mut sealed = vec![0; offsets.clone().count()];
+    file.read_exact_at(&mut sealed, offsets.start)
+        .map_err(InvalidBackup::Io)?;
+    let plain = key.decrypt(&sealed, SECRETS_CONTEXT);
+    let rows = decode_trust_rows(plain.ok_or(BackupFault::WrongKey)?);
+    Ok(rows.ok_or(InvalidBackup::Damaged("its secrets are not valid"))?)
+}
+
+/// Keeps the secrets from being taken for an authority. The state hash covers them, and so binds them to their snapshot.
+const SECRETS_CONTEXT: &[u8] = b"secrets";
+
 fn fault_of(error: SnapshotError) -> BackupFault {
     let newer = causes::<DecodeError>(&error).find_map(|cause| match cause {
         DecodeError::Newer { found, .. } => Some(*found),
@@ -144,7 +180,8 @@ fn fault_of(error: SnapshotError) -> BackupFault {
     }
 }
 
-/// Passes the backup of `state` to `take`, in pieces of about 64 KiB at most.
+/// Passes the backup of `state` to `take`, in pieces of about 64 KiB at most. Without an `authority`, it has no secrets:
+/// no key could open them, and a restore without a key discards them.
 ///
 /// # Errors
 /// The first error of `take`, or the system returns no random numbers.
@@ -156,12 +193,23 @@ pub fn write(
     now: Timestamp,
     take: &mut (dyn FnMut(&[u8]) -> io::Result<()> + Send + Sync),
 ) -> io::Result<()> {
+    let (public, secrets) = state.projection.without_secrets();
+    let secrets = match authority {
+        Some(authority) => {
+            RecoveryKey::of(authority).encrypt(encode_trust_rows(secrets), SECRETS_CONTEXT)?
+        }
+        None => Vec::new(),
+    };
+
     take(MAGIC)?;
     let mut encoder = Encoder::after_magic();
-    write_embedded(cluster.as_u128(), state, &mut |bytes: &[u8]| {
+    let mut add = |bytes: &[u8]| {
         encoder.add(bytes);
         take(bytes)
-    })?;
+    };
+    write_embedded(cluster.as_u128(), &state.with_projection(public), &mut add)?;
+    add(&secrets)?;
+
     let sealed = authority.map(|authority| seal(authority, &encoder.state_hash()));
     let mut domain_rules_seal = None;
     if let Some(authority) = authority
@@ -174,6 +222,7 @@ pub fn write(
         authority: sealed.transpose()?,
         domain_rules,
         domain_rules_seal,
+        secrets_bytes: Some(u32::try_from(secrets.len()).map_err(io::Error::other)?),
         ..summary(cluster, state, now)
     };
     take(&encoder.end(&trailer))
@@ -189,7 +238,7 @@ fn bound_rules(state_hash: &[u8], rules: &BTreeMap<u64, String>) -> Vec<u8> {
     bytes
 }
 
-/// The trailer for `state`, without the authority and the domain rules.
+/// The trailer for `state`, without the authority, the secrets and the domain rules.
 fn summary(cluster: ClusterId, state: &Applied, now: Timestamp) -> Trailer {
     let hosts: &Projection = &state.projection;
     let accounts = hosts
