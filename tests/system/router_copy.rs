@@ -3,6 +3,7 @@
 mod disabling;
 mod disturbance;
 mod following;
+mod keys;
 mod luci;
 mod one_verdict;
 mod own_entries;

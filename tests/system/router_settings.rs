@@ -316,7 +316,7 @@ fn the_wait_outlasts_a_restart_of_the_only_node() {
 }
 
 #[test]
-fn nodes_with_names_are_printed_with_addresses_and_a_stolen_one_has_the_key_of_a_copy() {
+fn nodes_with_names_are_printed_with_addresses_and_a_theft_leaves_unreached_routers_pending() {
     let switch = Switch::boot();
     let (attic, cellar) = (switch.add_machine(11), switch.add_machine(12));
     let name = |machine: &Machine| {
@@ -345,12 +345,12 @@ fn nodes_with_names_are_printed_with_addresses_and_a_stolen_one_has_the_key_of_a
         let warnings = added["warnings"].to_string();
         assert!(!warnings.contains("not copied"), "{warnings}");
     }
-    let said = attic.run("router-hosts cluster remove cellar --stolen --yes");
-    assert!(
-        said.contains("run `router-hosts router remove hall --drop-names`, and add it again"),
-        "{said}"
+    let removed =
+        attic.json("router-hosts cluster remove cellar --stolen --yes -f json 2>/dev/null");
+    assert_eq!(
+        removed["pending_routers"],
+        serde_json::json!(["hall", "porch"])
     );
-    assert_eq!(said.matches("the key for the router").count(), 2, "{said}");
 }
 
 #[test]

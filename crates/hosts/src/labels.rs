@@ -88,6 +88,7 @@ impl<'a> Labels<'a> {
                 changed.name.clone()
             }
             Is::Configured(changed) => format!("destination {}", changed.name),
+            Is::RouterKey(changed) => format!("router {}", changed.router),
         }
     }
 }

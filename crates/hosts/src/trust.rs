@@ -36,7 +36,7 @@ pub use login::{
 pub use machine::{Machine, MachineAddress};
 pub use pinned_key::{PinnedKey, PinnedKeyId};
 pub use rejection::TrustRejection;
-pub use router::{Router, RouterKey, RouterKind, RouterLogin};
+pub use router::{Router, RouterKey, RouterKeyChange, RouterKeyChanged, RouterKind, RouterLogin};
 pub use setting::{
     BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingChanged,
     SettingRejection,
@@ -104,6 +104,8 @@ pub enum TrustCommand {
     },
     /// Changes a setting.
     Configure(SettingChange),
+    /// Replaces the key for a router, or notes that the router has the new one.
+    ChangeRouterKey(Box<RouterKeyChange>),
 }
 
 /// An invitation to be created.
@@ -172,6 +174,8 @@ pub enum TrustEvent {
     },
     /// A setting was changed.
     Configured(SettingChange),
+    /// The key for a router was replaced or installed.
+    RouterKeyChanged(Box<RouterKeyChange>),
 }
 
 /// The use of an invitation, before its revision is known.
@@ -211,6 +215,8 @@ pub enum TrustReply {
     KeyIssued(Actor),
     /// The changed setting.
     Configured(SettingChanged),
+    /// The router whose key was replaced or installed.
+    RouterKey(RouterKeyChanged),
 }
 
 /// The outcome of a [`TrustCommand`].
@@ -244,6 +250,8 @@ pub enum TrustOutcome {
     KeyIssued(Arc<PinnedKey>),
     /// The changed setting.
     Configured(SettingChanged),
+    /// The router whose key was replaced or installed.
+    RouterKey(RouterKeyChanged),
 }
 
 /// The identity of a node in stamps, pinned keys and permission checks.
@@ -294,6 +302,8 @@ impl TrustOutcome {
             Self::InvitationCancelled(_) => "cancel invitation",
             Self::KeyIssued(_) => "create key",
             Self::Configured(changed) => changed.action(),
+            Self::RouterKey(changed) if changed.is_installed => "install key",
+            Self::RouterKey(_) => "replace key",
         }
     }
 }

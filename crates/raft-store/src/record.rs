@@ -144,6 +144,9 @@ const RESERVATIONS: u32 = FormatLevel::RESERVATIONS;
 /// Adds the upstream servers to the row of a machine.
 const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
 
+/// Adds the replacement of a router's key.
+const ROUTER_KEYS: u32 = 18;
+
 /// Moves the secrets out of the snapshot of a backup.
 const SEALED_BACKUPS: u32 = 18;
 

@@ -1,6 +1,7 @@
 //! Reports of changes of the leader, the members and the access.
 
 use crate::members::{ClusterNode, OpenInvitation};
+use crate::status::Status;
 use crate::table::{Table, records};
 use crate::{Page, Report};
 use serde::Serialize;
@@ -30,6 +31,37 @@ pub struct NodeRemoved {
     pub removed: ClusterNode,
     /// The number of voters that are left.
     pub voters: u32,
+    /// Says what the disk of the node still opens.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub warnings: Vec<String>,
+}
+
+/// Says what the disk of `node` opens after its removal, which erases nothing. `status` is from before.
+pub fn secrets_left_on(node: &ClusterNode, status: &Status) -> String {
+    let mut secrets = Vec::new();
+    let mut nodes = status.nodes.iter();
+    if nodes.any(|other| other.id == node.id && other.has_vote) {
+        secrets.push("the CA key, which gives admin access to the cluster".to_owned());
+    }
+    let routers = status.answer.routers.iter();
+    let copies = routers.filter(|router| !router.host_key.is_empty());
+    let copies = Vec::from_iter(copies.map(|router| router.name.as_str()));
+    if !copies.is_empty() {
+        secrets.push(format!(
+            "the SSH keys for the routers ({})",
+            copies.join(", ")
+        ));
+    }
+    if !status.destinations.is_empty() {
+        secrets.push("the alarm URLs".to_owned());
+    }
+    secrets.push("the password hashes of any accounts".to_owned());
+    format!(
+        "the disk of {} may still have {}. Unless you erase it, replace the keys after its removal: `router-hosts cluster rotate-ca`",
+        node.name,
+        secrets.join("; ")
+    )
 }
 
 impl Report for NodeRemoved {

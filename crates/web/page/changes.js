@@ -127,6 +127,7 @@ const TITLES = {
   'create token': 'Created *', 'update token': 'Changed *', 'revoke token': 'Revoked *', 'create key': 'Created *',
   'reset password': 'Reset the password of *', 'set password': 'Set the password of *', 'sign out': 'Signed out * everywhere',
   recover: 'Recovered the cluster', restore: 'Restored a backup', 'replace authority': 'Replaced the certificate authority',
-  'add router': 'Added *', 'remove router': 'Removed *', 'add destination': 'Added *', 'remove destination': 'Removed *', 'schedule backups': 'Scheduled backups', 'unschedule backups': 'Turned the daily backup off',
+  'add router': 'Added *', 'remove router': 'Removed *', 'replace key': 'Replaced the key for *', 'install key': 'Installed the new key on *',
+  'add destination': 'Added *', 'remove destination': 'Removed *', 'schedule backups': 'Scheduled backups', 'unschedule backups': 'Turned the daily backup off',
 };
 const DIFFERENCES_MAX = 50;

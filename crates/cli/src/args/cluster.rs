@@ -67,7 +67,7 @@ pub(crate) enum Manage {
         /// Name or id of the node
         #[arg(value_name = "NODE")]
         node: String,
-        /// Also replace the certificate authority, whose key the node has
+        /// Also replace the keys that the node has: the CA, and those for routers
         #[arg(long)]
         stolen: bool,
         /// Do not ask, also if no further node may fail afterwards
@@ -194,7 +194,8 @@ Examples:
 const ROTATE_HELP: &str = "\
 Afterwards, the old key cannot give access to anyone. Nodes and clients keep working, and
 get new certificates by themselves, also those that are off now. Open invitations and
-browser sessions end, DNS keys get new secrets, and browsers need a new root.
+browser sessions end, DNS keys get new secrets, and browsers need a new root. Routers
+with a copy of the names get new SSH keys, also those that are off now.
 
 If version 0.7 or earlier has created the cluster, programs in Go need the new ca.pem
 after the first rotation. The command warns of that first, and asks only on a terminal.

@@ -9,7 +9,7 @@ use client::signals::Interrupt;
 use client::{Client, Invitee, joined::Invited};
 use proto::cluster::change_setting_request::Change;
 use reports::failure::{Exit, Failure, reasons};
-use reports::member_changes::NodeRemoved;
+use reports::member_changes::{NodeRemoved, secrets_left_on};
 use reports::members::ClusterNode;
 use reports::status::{Brief, Forgotten, NodeStatus};
 use std::io::{self, IsTerminal as _};
@@ -70,14 +70,20 @@ pub(super) async fn run(
             stolen: false,
             yes,
         } => {
-            let removed = match client.find_node(node).await {
+            let (removed, warning) = match client.find_node_to_remove(node).await {
                 Err(failure) if failure.exit == Exit::NotFound => {
                     return output.report(&forget(node, client).await?.ok_or(failure)?);
                 }
                 found => found?,
             };
             let voters = remove_node(client, &removed, *yes).await?;
-            output.report(&NodeRemoved { removed, voters })
+            let warnings = vec![warning];
+            output.warn(&warnings);
+            output.report(&NodeRemoved {
+                removed,
+                voters,
+                warnings,
+            })
         }
         Manage::Vote(command) => vote::run(command, client, output).await,
     }
@@ -133,6 +139,7 @@ async fn invited(
     };
     let mut folder = None;
     let mut awaited = None;
+    let mut secrets_left = None;
     if let Invitee::Node {
         is_witness,
         replaces,
@@ -142,12 +149,14 @@ async fn invited(
         if !is_witness {
             folder = vote_folder(&status.nodes, replaces.as_ref().map(|node| node.id));
         }
-        if replaces.is_none() {
-            awaited = status.absent_of_pair().map(str::to_owned);
+        match replaces {
+            Some(node) => secrets_left = Some(secrets_left_on(node, &status)),
+            None => awaited = status.absent_of_pair().map(str::to_owned),
         }
     }
 
     let invitation = client.invite(&invitee, name.as_deref()).await?;
+    output.warn(secrets_left);
     output.warn(awaited.map(|absent| {
         format!(
             "the new node is no full member until {absent} is back or removed; if {absent} is lost, use \

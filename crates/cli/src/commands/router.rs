@@ -122,7 +122,7 @@ pub(super) async fn add(
         _ => (client.add_router(request, &new_request()?).await?, None),
     };
     if let Some(kind) = copy.filter(|_| arguments.print) {
-        let script = receiver::script(kind, &stored.public_key);
+        let script = receiver::script(kind, &stored.public_keys);
         let next = format!(
             "{} --host-key 'ssh-ed25519 KEY'",
             add_command(&stored.router)
@@ -313,7 +313,7 @@ async fn install(
     };
     let StoredRouter {
         router,
-        public_key,
+        public_keys,
         is_new,
         ..
     } = client.add_router(first, &new_request()?).await?;
@@ -334,7 +334,7 @@ async fn install(
         let destination = destination(&wanted)?;
         let ip = destination.address.ip();
         let limit = client.limit(INSTALL_TIME);
-        let installing = receiver::install(&destination, kind, &public_key);
+        let installing = receiver::install(&destination, kind, &public_keys);
         let installed = timeout(limit, installing).await.map_err(|_| {
             let why = format!("the login and installation on {ip} have not ended in {limit:?}");
             Failure::of(reasons::SSH_FAILED, why)

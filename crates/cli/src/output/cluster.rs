@@ -20,6 +20,10 @@ pub(crate) struct Rotated {
     pub(crate) pending: Vec<String>,
     /// The clients with a pass.
     pub(crate) clients: Vec<String>,
+    /// The routers with a copy that accept only their new key.
+    pub(crate) renewed_routers: Vec<String>,
+    /// Those that still accept the old one.
+    pub(crate) pending_routers: Vec<String>,
     /// Whether programs in Go reject the nodes until they have the new CA file.
     pub(crate) go_needs_new_ca: bool,
     /// Whether the files of the oldest replaced authority have stopped working.
@@ -57,6 +61,14 @@ impl Report for Rotated {
             (
                 &self.pending,
                 "these nodes may accept them until they have caught up",
+            ),
+            (
+                &self.renewed_routers,
+                "these routers accept only their new SSH key",
+            ),
+            (
+                &self.pending_routers,
+                "these routers accept their old SSH key until a node has installed the new one",
             ),
             (&clients, access),
         ] {

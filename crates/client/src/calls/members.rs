@@ -10,7 +10,7 @@ use proto::cluster as pb;
 use proto::cluster::invite_request::Purpose;
 use proto::convert::timestamp_from_wire;
 use reports::failure::{Exit, Failure, reasons};
-use reports::member_changes::Leader;
+use reports::member_changes::{Leader, secrets_left_on};
 use reports::members::{ClusterNode, Invitation, find};
 use std::time::Duration;
 
@@ -86,6 +86,17 @@ impl Client {
     /// There is none.
     pub async fn find_node(&mut self, wanted: &str) -> Result<ClusterNode, Failure> {
         find(&self.status_without_hashes().await?.nodes, wanted)
+    }
+
+    /// As [`Self::find_node`], with the warning about what its disk opens after a removal.
+    pub async fn find_node_to_remove(
+        &mut self,
+        wanted: &str,
+    ) -> Result<(ClusterNode, String), Failure> {
+        let status = self.status_without_hashes().await?;
+        let node = find(&status.nodes, wanted)?;
+        let warning = secrets_left_on(&node, &status);
+        Ok((node, warning))
     }
 
     /// Removes a node from the cluster, and returns the number of voters that are left. Only `without_spare` may no

@@ -22,8 +22,8 @@ use tokio::time::{Instant, sleep, timeout};
 pub struct StoredRouter {
     /// Its settings.
     pub router: pb::Router,
-    /// For a copy: the Ed25519 key that it must accept.
-    pub public_key: Vec<u8>,
+    /// For a copy: the Ed25519 key that it must accept, and then those that this key has replaced.
+    pub public_keys: Vec<Vec<u8>>,
     /// The report while it is unchecked.
     pub report: RouterAdded,
     /// Whether the cluster did not have it before.
@@ -69,6 +69,7 @@ impl Client {
         let pb::AddRouterResponse {
             router,
             public_key,
+            former_public_keys,
             warnings,
         } = answer.value;
         let router = router.ok_or_else(|| malformed("it has no router"))?;
@@ -78,12 +79,13 @@ impl Client {
             warnings,
             ..RouterAdded::default()
         };
+        let keys = [public_key].into_iter().chain(former_public_keys);
         let mut known = status.answer.routers.iter();
         Ok(StoredRouter {
             lacked_records: known.any(|old| old.name == router.name && lacks_records(old)),
             is_new: status.routers.iter().all(|it| it.name != router.name),
             router,
-            public_key: public_key.into(),
+            public_keys: keys.filter(|key| !key.is_empty()).map(Vec::from).collect(),
             report,
             revision: answer.revision.map_or(0, hosts::Revision::get),
         })
@@ -124,7 +126,8 @@ impl Client {
         progress: impl Fn(&str),
         mut warn: impl FnMut(&[String]),
     ) -> Result<RouterAdded, Failure> {
-        let (name, is_copy) = (&stored.router.name, !stored.public_key.is_empty());
+        let name = &stored.router.name;
+        let is_copy = !stored.public_keys.is_empty();
         let began = Instant::now();
         let mut warned = began;
         let limit = self.limit(if is_copy { COPY_WAIT } else { SETTINGS_WAIT });

@@ -59,6 +59,11 @@ impl TrustCommand {
                 add_actor(encoder.byte(7), identity).bytes(key.as_bytes())
             }
             Self::Configure(change) => change.add_to(encoder.byte(8)),
+            Self::ChangeRouterKey(change) => encoder
+                .byte(150)
+                .text(&change.router)
+                .bytes(change.key.public())
+                .byte(change.is_installed.into()),
         }
     }
 }
@@ -80,6 +85,10 @@ impl TrustOutcome {
                 .byte(8)
                 .text(&changed.name)
                 .byte(changed.is_removed.into()),
+            Self::RouterKey(changed) => encoder
+                .byte(150)
+                .text(&changed.router)
+                .byte(changed.is_installed.into()),
             Self::KeyIssued(pinned_key) => add_pinned_key(encoder.byte(70), pinned_key),
             Self::InvitationCancelled(id) => encoder.byte(6).bytes(&id.as_u128().to_le_bytes()),
         }

@@ -72,6 +72,7 @@ pub(crate) fn draft(
             ))
         }
         TrustCommand::Configure(change) => setting::draft(hosts, change, stamp.at),
+        TrustCommand::ChangeRouterKey(change) => Ok(change.draft(trust)),
     };
     Ok(match drafted? {
         TrustDraft::Nothing(outcome) => Drafted::Nothing(Outcome::Trust(outcome)),
@@ -383,6 +384,7 @@ impl TrustEvent {
             Self::Admitted(admitted) => Some(admitted.invitation),
             Self::LoginChanged { .. } | Self::WebRootSet { .. } | Self::Configured(_) => None,
             Self::AuthorityAdded(_)
+            | Self::RouterKeyChanged(_)
             | Self::AuthorityReplaced(_)
             | Self::PinnedKeyChanged { .. } => None,
         }

@@ -1,10 +1,13 @@
 //! Resolvers outside the cluster that devices ask (ADR 59).
 
-use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::{fmt, mem};
 
-use super::{Setting, SettingChange, SettingRejection};
+use super::decide::TrustDraft;
+use super::{
+    Setting, SettingChange, SettingRejection, Trust, TrustEvent, TrustOutcome, TrustReply,
+};
 use crate::digest::CanonicalEncoder;
 use crate::failover::Site;
 use crate::projection::Projection;
@@ -46,11 +49,34 @@ pub struct RouterLogin {
     /// The type, a space, and Base64. Empty until the receiver is installed: then no node logs in.
     pub host_key: String,
     pub key: RouterKey,
+    /// The keys that [`key`](Self::key) has replaced, the oldest first. The router may accept one of them instead.
+    pub former_keys: Vec<RouterKey>,
+}
+
+/// A step in the replacement of a router's key, as a command and as an event.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RouterKeyChange {
+    /// The name of the router.
+    pub router: String,
+    /// The new key.
+    pub key: RouterKey,
+    /// If false, the cluster takes the key. If true, the router has it, and the former keys are deleted.
+    pub is_installed: bool,
+}
+
+/// The answer to a [`RouterKeyChange`]. It has no secret.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RouterKeyChanged {
+    pub router: String,
+    pub is_installed: bool,
 }
 
 /// The Ed25519 key of the cluster for one router: the secret seed, and then the public key.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RouterKey(pub [u8; 64]);
+
+/// An SSH server ends a login after six keys, by default.
+const FORMER_KEYS_MAX: usize = 4;
 
 /// How the name of the setting begins.
 pub(super) const PREFIX: &str = "router ";
@@ -84,7 +110,7 @@ impl Router {
         SettingChange::Remove(format!("{PREFIX}{}", self.name))
     }
 
-    /// Takes the key from the row that it replaces, and the host key if it has none.
+    /// Takes the keys from the row that it replaces, and the host key if it has none.
     pub(super) fn succeed(&mut self, hosts: &Projection) -> Result<(), SettingRejection> {
         for old in hosts.routers() {
             let is_same = old.name == self.name;
@@ -93,6 +119,7 @@ impl Router {
             }
             if let (true, Some(old), Some(new)) = (is_same, &old.login, &mut self.login) {
                 new.key = old.key.clone();
+                new.former_keys.clone_from(&old.former_keys);
                 if new.host_key.is_empty() {
                     new.host_key.clone_from(&old.host_key);
                 }
@@ -110,8 +137,73 @@ impl Router {
             return encoder.byte(0);
         };
         encoder.byte(1).number(login.port.into()).text(&login.user);
-        let key = crate::digest::hex(&login.key.0);
-        encoder.text(&login.host_key).text(&key)
+        // Without former keys, the hash is that of earlier versions.
+        let keys = String::from_iter(login.keys().map(|key| crate::digest::hex(&key.0)));
+        encoder.text(&login.host_key).text(&keys)
+    }
+
+    /// Whether the router may still accept a key that was replaced.
+    pub fn has_former_key(&self) -> bool {
+        self.login.iter().any(|login| !login.former_keys.is_empty())
+    }
+
+    /// Whether `self` as a successor of `old` would take back the replacement of a key. It was decided before that.
+    pub(super) fn reverts_key_of(&self, old: &Self) -> bool {
+        let logins = self.login.as_ref().zip(old.login.as_ref());
+        old.has_former_key() && logins.is_some_and(|(new, old)| new.key != old.key)
+    }
+}
+
+impl RouterLogin {
+    /// The key, and then the former ones.
+    pub fn keys(&self) -> impl Iterator<Item = &RouterKey> {
+        std::iter::once(&self.key).chain(&self.former_keys)
+    }
+}
+
+impl RouterKey {
+    /// The public key.
+    pub const fn public(&self) -> &[u8] {
+        self.0.split_at(32).1
+    }
+}
+
+impl RouterKeyChange {
+    /// The row of the router after this change; `None` if it has no effect, as on a router that is removed.
+    pub(super) fn applied_to(&self, trust: &Trust) -> Option<Router> {
+        let setting = trust.setting(&format!("{PREFIX}{}", self.router))?;
+        let mut router = Router::clone(setting.router()?);
+        let login = router.login.as_mut()?;
+        if self.is_installed {
+            if login.key != self.key || login.former_keys.is_empty() {
+                return None;
+            }
+            login.former_keys.clear();
+            return Some(router);
+        }
+
+        if login.key == self.key {
+            return None;
+        }
+        // A router that has been off has the oldest key, and one whose answer was lost has a recent one.
+        if login.former_keys.len() >= FORMER_KEYS_MAX {
+            login.former_keys.remove(1);
+        }
+        let replaced = mem::replace(&mut login.key, self.key.clone());
+        login.former_keys.push(replaced);
+        Some(router)
+    }
+
+    pub(super) fn draft(&self, trust: &Trust) -> TrustDraft {
+        let changed = RouterKeyChanged {
+            router: self.router.clone(),
+            is_installed: self.is_installed,
+        };
+        if self.applied_to(trust).is_none() {
+            return TrustDraft::Nothing(TrustOutcome::RouterKey(changed));
+        }
+        let event = TrustEvent::RouterKeyChanged(Box::new(self.clone()));
+        TrustDraft::Change(vec![event], TrustReply::RouterKey(changed))
     }
 }
 

@@ -71,5 +71,6 @@ fn without_keys(login: &RouterLogin) -> RouterLogin {
         user: login.user.clone(),
         host_key: login.host_key.clone(),
         key: RouterKey([0; 64]),
+        former_keys: Vec::new(),
     }
 }

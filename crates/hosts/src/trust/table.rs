@@ -311,7 +311,7 @@ impl Trust {
     pub(crate) fn check_reply(&self, reply: &TrustReply) -> Result<(), TrustRejection> {
         let fits = match reply {
             TrustReply::Founded | TrustReply::AuthorityReplaced => !self.authorities.is_empty(),
-            TrustReply::Login(_) | TrustReply::Configured(_) => true,
+            TrustReply::Login(_) | TrustReply::Configured(_) | TrustReply::RouterKey(_) => true,
             TrustReply::WebRootSet => self.web_root.is_some(),
             TrustReply::Invited(id) | TrustReply::Admitted(id) => self.invitations.contains_key(id),
             TrustReply::InvitationCancelled(id) => !self.invitations.contains_key(id),
@@ -344,6 +344,7 @@ impl Trust {
             },
             TrustReply::Login(changed) => TrustOutcome::Login(Arc::clone(changed)),
             TrustReply::Configured(changed) => TrustOutcome::Configured(changed.clone()),
+            TrustReply::RouterKey(changed) => TrustOutcome::RouterKey(changed.clone()),
             TrustReply::WebRootSet => TrustOutcome::WebRootSet,
             TrustReply::Invited(id) => TrustOutcome::Invited(invitation(id)),
             TrustReply::Admitted(id) => TrustOutcome::Admitted(invitation(id)),
@@ -401,13 +402,26 @@ impl TrustPlan {
             }
             TrustEvent::Configured(change) => {
                 let name = change.changed().name;
-                change.check(self.after.setting(&name))?;
+                let old = self.after.setting(&name);
+                change.check(old)?;
+                if let (SettingChange::Put(Setting::Router(new)), Some(Setting::Router(old))) =
+                    (change, old)
+                    && new.reverts_key_of(old)
+                {
+                    return Err(TrustRejection::Moved);
+                }
                 if let Some(old) = self.after.settings.remove(&setting::key(&name)) {
                     self.note_deleted(&TrustRow::Setting(old));
                 }
                 if let SettingChange::Put(new) = change {
                     self.put(TrustRow::Setting(new.clone()));
                 }
+            }
+            TrustEvent::RouterKeyChanged(change) => {
+                let router = change
+                    .applied_to(&self.after)
+                    .ok_or(TrustRejection::Moved)?;
+                self.put(TrustRow::Setting(Setting::Router(Arc::new(router))));
             }
             TrustEvent::Invited(invitation) => {
                 let same_id = self.after.invitations.get(&invitation.id);

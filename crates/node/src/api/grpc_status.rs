@@ -230,6 +230,7 @@ pub fn enrolment_failed(error: &EnrolError) -> Status {
         EnrolError::Authority(_)
         | EnrolError::AuthorityFile(_)
         | EnrolError::NotRecorded(_)
+        | EnrolError::RouterKey(_)
         | EnrolError::Length(_)
         | EnrolError::Certify(_)
         | EnrolError::Panicked(_)

@@ -35,6 +35,7 @@ pub fn encode_answer(answer: &Answer) -> Bytes {
             Outcome::Trust(TrustOutcome::Login(_) | TrustOutcome::WebRootSet) => LOGINS,
             Outcome::Trust(TrustOutcome::AuthorityReplaced { .. }) => RECOVERY,
             Outcome::Trust(TrustOutcome::Configured(_)) => SETTINGS,
+            Outcome::Trust(TrustOutcome::RouterKey(_)) => super::ROUTER_KEYS,
             Outcome::Trust(_) => TRUST,
             Outcome::Judged(_) => FAILOVER,
             Outcome::Rejoined(_) => SITES,

@@ -82,6 +82,7 @@ pub fn change_format(change: &Change) -> u32 {
         Reply::Trust(TrustReply::Login(_) | TrustReply::WebRootSet) => LOGINS,
         Reply::Trust(TrustReply::AuthorityReplaced) => RECOVERY,
         Reply::Trust(TrustReply::Configured(_)) => SETTINGS,
+        Reply::Trust(TrustReply::RouterKey(_)) => super::ROUTER_KEYS,
         Reply::Trust(_) => TRUST,
         Reply::Judged(_) => FAILOVER,
         Reply::Rejoined(_) => SITES,
@@ -117,6 +118,7 @@ pub fn change_format(change: &Change) -> u32 {
         Event::Trust(TrustEvent::LoginChanged { .. } | TrustEvent::WebRootSet { .. }) => LOGINS,
         Event::Trust(TrustEvent::AuthorityReplaced(_)) => RECOVERY,
         Event::Trust(TrustEvent::Configured(change)) => setting_format(change),
+        Event::Trust(TrustEvent::RouterKeyChanged(_)) => super::ROUTER_KEYS,
         Event::Trust(_) => TRUST,
         _ => FIRST,
     };

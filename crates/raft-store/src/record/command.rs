@@ -93,6 +93,7 @@ pub fn command_format(command: &Command) -> u32 {
         Command::Trust(TrustCommand::ReplaceAuthority { .. }) => RECOVERY,
         Command::Trust(TrustCommand::Configure(change)) => setting_format(change),
         Command::Trust(TrustCommand::IssuePinnedKey { .. }) => SETTINGS,
+        Command::Trust(TrustCommand::ChangeRouterKey(_)) => super::ROUTER_KEYS,
         Command::Trust(_) => TRUST,
     }
 }

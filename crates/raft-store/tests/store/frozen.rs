@@ -15,6 +15,7 @@ mod recovery;
 mod rejected;
 mod reservations;
 mod rotation;
+mod router_keys;
 mod rows;
 mod samples;
 mod settings;

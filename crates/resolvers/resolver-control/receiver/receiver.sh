@@ -10,6 +10,7 @@
 #   records SIZE SHA256 LINEAGE REVISION  replaces the records, and restarts dnsmasq; also replies `later` or `rejected WHY`
 #   entries                             if it allows edits: the lines of the router's own files, and their SHA256
 #   disable SIZE SHA256 LINEAGE REVISION LISTED FILE:LINE,...  as `records`, and disables those lines; also replies `waits CAUSE`
+#   key ssh-ed25519 BASE64              replaces the cluster's key, and ends the other sessions
 #   remove
 #
 # A node sends `look` every 3 s, and a small router starts a process slowly. So that request uses the shell's own commands.
@@ -342,6 +343,15 @@ receive() {
         echo 'failed write'
     fi
     rm -f "$new"
+}
+
+# replace_key TYPE BASE64: anything but a key could add a line or an option to authorized_keys.
+replace_key() {
+    case $2 in *[!A-Za-z0-9+/]*) echo 'failed key' && return ;; esac
+    if [ "$1 ${#2}" != 'ssh-ed25519 68' ]; then echo 'failed key' && return; fi
+    if sh $home/setup key "$1 $2" </dev/null; then echo ok; else echo 'failed write'; fi
+    # This session goes on under the new id.
+    is_installed || first_id=$id
 }
 
 # lines TAG FILE COUNT
@@ -690,6 +700,7 @@ while read -r request size sum lineage revision listed chosen && is_installed; d
     records) offer_records ;;
     entries) send_entries ;;
     disable) offer_disabling ;;
+    key) replace_key "$size" "$sum" ;;
     remove) if why=$(sh $home/setup remove </dev/null); then echo ok; else echo "failed removal${why:+:${why#error:}}"; fi; exit ;;
     *) echo 'failed request' ;;
     esac

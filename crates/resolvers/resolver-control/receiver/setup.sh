@@ -332,7 +332,7 @@ write_files() {
     done
     rm -f $run/rejected* $run/recorded
     # Edits are allowed for one cluster.
-    case $old_key in *"$1"*) ;; *) rm -f $home/allow-edits ;; esac
+    [ -n "$is_same_cluster" ] || rm -f $home/allow-edits
     # A new id ends the open sessions.
     mkdir -p $home $run "$dir" && touch $run/fresh && (umask 077 && mkdir -p "${keys%/*}") &&
         printf "%s='%s'\n" id "$$-$(date +%s)" kind "$kind" dir "$dir" keys "$keys" \
@@ -340,10 +340,20 @@ write_files() {
         write_scripts &&
         { [ "$kind" != openwrt ] || write_start_script; } && create_places && { [ -z "$is_new" ] || add_settings; } &&
         { [ "$earlier_keys" = "$keys" ] || ! grep -qs "$ours" "$earlier_keys" || remove_line "$earlier_keys"; } &&
-        add_line "$keys" "command=\"$home/receiver\",no-port-forwarding,no-agent-forwarding,no-X11-forwarding,no-pty $1 $name"
+        authorize "$1"
 }
 
-# install_receiver KIND PUBLIC_KEY
+# authorize PUBLIC_KEY
+authorize() { add_line "$keys" "command=\"$home/receiver\",no-port-forwarding,no-agent-forwarding,no-X11-forwarding,no-pty $1 $name"; }
+
+# replace_key PUBLIC_KEY: a new id ends the sessions of the old key. An attempt that fails in between can be repeated.
+replace_key() {
+    id="id='$(echo "$1" | sha256sum | cut -c-16)'"
+    { grep -qsF " $1 $name" "$keys" || authorize "$1"; } &&
+        { grep -qxF "$id" $home/settings || sed "s/^id=.*/$id/" $home/settings | put $home/settings; }
+}
+
+# install_receiver KIND PUBLIC_KEY [FORMER_KEY...]
 install_receiver() {
     kind=dnsmasq
     [ ! -e /etc/openwrt_release ] || kind=openwrt
@@ -355,7 +365,9 @@ install_receiver() {
     find_ssh_server
     free=$(df -k /etc | awk 'END { print $(NF - 2) }')
     [ "$free" -ge 96 ] || fail "its flash or disk is full: /etc has $free KiB free, and needs 96; delete files or packages there"
-    is_new='' old_key=$(grep -s "$ours" "$keys")
+    is_new='' is_same_cluster='' old_key=$(grep -s "$ours" "$keys")
+    shift
+    for key; do case $old_key in *"$key"*) is_same_cluster=1 ;; esac; done
     if ! has_settings; then
         is_new=1 ranges=$(ranges)
         refuse_staged_changes
@@ -367,7 +379,7 @@ install_receiver() {
     fi
     trap 'exit 1' HUP INT TERM PIPE
     [ -e $home/settings ] || trap 'remove >/dev/null 2>&1' EXIT
-    write_files "$2" || fail "its files cannot be written: check that /etc is writable, and has free space"
+    write_files "$1" || fail "its files cannot be written: check that /etc is writable, and has free space"
     if [ -n "$is_new" ] && ! restart_dnsmasq; then
         remove_settings
         restart_dnsmasq || fail_without_dns
@@ -379,9 +391,8 @@ install_receiver() {
         fail "its dnsmasq has switched DHCP off in a network, as it does beside another DHCP server, so the settings for the" \
             "copy are taken back: stop that server or set \`force\` for the network, and restart dnsmasq"
     fi
-    case $old_key in '' | *"$2"*) ;; *)
+    [ -z "$old_key" ] || [ -n "$is_same_cluster" ] ||
         echo "warning: the router had the copy of another cluster, or of a router that was removed here; that copy is replaced"
-    esac
     guard_aliases || echo "warning: procd has refused a trigger, so a CNAME in LuCI that the cluster has stops dnsmasq for seconds"
     echo "host key: $host_key"
 }
@@ -433,6 +444,7 @@ case ${1:-} in
 remove) remove ;;
 test) test_next_start ;;
 put) put "$2" ;;
+key) replace_key "$2" ;;
 listens) within 10 is_listening ;;
 guard) guard_aliases ;;
 without-own) without_own_names "$2" ;;

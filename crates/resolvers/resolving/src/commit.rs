@@ -1,4 +1,4 @@
-//! Commits what a node has read from a resolver: followed entries, a shared list, or edited static leases.
+//! Commits what a node has read from a resolver: followed entries, a shared list, or the key of a router.
 
 use std::sync::Arc;
 use std::time::Duration;

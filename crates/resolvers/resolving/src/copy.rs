@@ -5,6 +5,7 @@
 
 mod disabling;
 pub mod ipv6;
+mod key;
 mod listing;
 mod own_entries;
 mod records;
@@ -244,12 +245,16 @@ impl Keeper<'_> {
             None => login.insert(self.copier.login(self.router).await?),
         };
         let mut session = Session::open(login).await?;
+        let mut key_fault = None;
         let mut state = reply::Reply::default();
         let mut source = Arc::<RouterSource>::default();
         if let Some(readings) = &readings {
             self.disabler.begin(readings);
         }
         loop {
+            if self.router.has_former_key() {
+                key_fault = self.copier.install_key(self.router, &mut session).await?;
+            }
             state = look(&mut session, state).await?;
             if !state.is_same {
                 source = Arc::new(RouterSource::of(&state, self.router.kind));
@@ -319,6 +324,7 @@ impl Keeper<'_> {
                 match refusal
                     .map(|detail| Failure::new(Fault::TooLarge, detail))
                     .or(rejection)
+                    .or_else(|| key_fault.clone())
                 {
                     Some(failure) => self.show(failure.fault, failure.detail),
                     None => self.show(Fault::None, self.warning(&state)),

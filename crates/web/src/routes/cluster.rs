@@ -102,9 +102,13 @@ pub(crate) async fn remove_node(
     Path(name): Path,
     Query(RemoveOptions { without_spare }): Query<RemoveOptions>,
 ) -> Result<Reply, ApiError> {
-    let removed = call.client.find_node(&name).await?;
+    let (removed, warning) = call.client.find_node_to_remove(&name).await?;
     let voters = call.client.remove_node(&removed, without_spare).await?;
-    Ok(Reply::json(&NodeRemoved { removed, voters }))
+    Ok(Reply::json(&NodeRemoved {
+        removed,
+        voters,
+        warnings: vec![warning],
+    }))
 }
 
 /// The node with this name or id, if one is given.

@@ -10,13 +10,16 @@ use hosts::trust::RouterKind;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure};
 use reports::member_changes::NodeRemoved;
+use reports::status::Status;
 
 pub(super) async fn rotate(yes: bool, client: &mut Client, output: &Output) -> Result<(), Failure> {
     let before = client.check_rotation().await?;
     let lockouts = client.lockouts().await?;
     confirm(&before, lockouts, None, yes, output).await?;
     let after = client.rotate_authority(before.generation).await?;
-    report(None, &before, &after, lockouts, output)
+    report(None, &before, &after, lockouts, output)?;
+    note_unreplaced_keys(&client.status_without_hashes().await, &after, output);
+    Ok(())
 }
 
 /// The removal comes first: the node must not get the new key, and may be of a version that would prevent the change.
@@ -53,20 +56,18 @@ pub(super) async fn remove_stolen(
         ))
     })?;
     report(
-        Some(NodeRemoved { removed, voters }),
+        Some(NodeRemoved {
+            removed,
+            voters,
+            warnings: Vec::new(),
+        }),
         &before,
         &after,
         lockouts,
         output,
     )?;
     let status = client.status_without_hashes().await;
-    let routers = status.iter().flat_map(|it| &it.routers);
-    let copies = routers.filter(|it| RouterKind::parse(&it.kind).is_some_and(RouterKind::is_copy));
-    for name in copies.map(|it| &it.name) {
-        output.note(&escape_controls(&format!(
-            "The stolen node has the key for the router {name}: run `router-hosts router remove {name} --drop-names`, and add it again"
-        )));
-    }
+    note_unreplaced_keys(&status, &after, output);
     let destinations = status.map(|status| status.destinations);
     let names: Vec<_> = destinations.iter().flatten().map(|it| &*it.name).collect();
     if !names.is_empty() || destinations.is_err() {
@@ -80,6 +81,21 @@ pub(super) async fn remove_stolen(
         )));
     }
     Ok(())
+}
+
+/// Names the routers that keep their key, because a member has version 0.10.0.
+fn note_unreplaced_keys(status: &Result<Status, Failure>, after: &Rotation, output: &Output) {
+    let routers = status.iter().flat_map(|status| &status.routers);
+    let copies =
+        routers.filter(|router| RouterKind::parse(&router.kind).is_some_and(RouterKind::is_copy));
+    for name in copies.map(|router| &router.name) {
+        if !after.renewed_routers.contains(name) && !after.pending_routers.contains(name) {
+            output.warn([format!(
+                "the router {name} keeps its SSH key, because a node is too old to replace it: upgrade all nodes, and run \
+                 `router-hosts cluster rotate-ca`"
+            )]);
+        }
+    }
 }
 
 /// Asks if the rotation has consequences that the user must know of.
@@ -185,6 +201,8 @@ fn report(
         renewed: after.renewed.clone(),
         pending: after.pending.clone(),
         clients: after.clients.clone(),
+        renewed_routers: after.renewed_routers.clone(),
+        pending_routers: after.pending_routers.clone(),
         go_needs_new_ca: lockouts.go_programs,
         forgets_oldest_ca: lockouts.oldest_authority,
     })?;

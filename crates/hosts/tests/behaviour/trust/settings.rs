@@ -2,8 +2,8 @@
 
 use hosts::limits::{DESTINATIONS_MAX, ROUTERS_MAX};
 use hosts::trust::{
-    Destination, Machine, Router, RouterKey, RouterKind, RouterLogin, SecretUrl, Setting,
-    SettingChange,
+    Destination, Machine, Router, RouterKey, RouterKeyChange, RouterKind, RouterLogin, SecretUrl,
+    Setting, SettingChange,
 };
 
 use super::*;
@@ -110,6 +110,7 @@ fn router(name: &str, last: u8, host_key: &str, key: u8) -> Router {
             user: "root".into(),
             host_key: host_key.into(),
             key: RouterKey([key; 64]),
+            former_keys: Vec::new(),
         }),
     }
 }
@@ -143,6 +144,80 @@ fn a_router_keeps_its_key_is_never_duplicated_and_a_removal_restores_the_digest(
             .unwrap();
     }
     assert_eq!(cluster.world.hosts.trust_digest(), before);
+}
+
+fn key_change(key: u8, is_installed: bool) -> TrustCommand {
+    TrustCommand::ChangeRouterKey(Box::new(RouterKeyChange {
+        router: "gate".into(),
+        key: RouterKey([key; 64]),
+        is_installed,
+    }))
+}
+
+/// The first byte of each key for the only router, beginning with the present key.
+fn keys(cluster: &Cluster) -> Vec<u8> {
+    let routers = cluster.world.hosts.routers();
+    let logins = routers.iter().flat_map(|router| &router.login);
+    logins
+        .flat_map(RouterLogin::keys)
+        .map(|key| key.0[0])
+        .collect()
+}
+
+#[test]
+fn the_former_keys_of_a_router_stay_until_it_has_the_newest_one() {
+    let mut cluster = Cluster::new();
+    cluster.run(&put(router("gate", 1, "first", 1))).unwrap();
+    for key in 2..=7 {
+        cluster.run(&key_change(key, false)).unwrap();
+    }
+    assert_eq!(keys(&cluster), [7, 1, 4, 5, 6]);
+
+    // Neither a repair nor a late report about another key loses one.
+    cluster.run(&put(router("gate", 1, "second", 9))).unwrap();
+    let late = cluster.decide(&key_change(6, true));
+    assert!(matches!(late, Ok(Decision::Unchanged(_))));
+    assert_eq!(keys(&cluster), [7, 1, 4, 5, 6]);
+
+    cluster.run(&key_change(7, true)).unwrap();
+    assert_eq!(keys(&cluster), [7]);
+    cluster.by = actor("editor:bob");
+    assert_eq!(
+        reason(cluster.run(&key_change(8, false))),
+        "PERMISSION_DENIED"
+    );
+}
+
+#[test]
+fn a_concurrent_change_brings_back_neither_a_replaced_key_nor_a_removed_router() {
+    let mut cluster = Cluster::new();
+    let gate = router("gate", 1, "first", 1);
+    cluster.run(&put(gate.clone())).unwrap();
+    let Ok(Decision::Commit(repair)) = cluster.decide(&put(router("gate", 1, "second", 1))) else {
+        panic!("the host key is new");
+    };
+    cluster.run(&key_change(2, false)).unwrap();
+    assert_eq!(reason(cluster.world.apply(&repair)), "MOVED");
+
+    let Ok(Decision::Commit(installed)) = cluster.decide(&key_change(2, true)) else {
+        panic!("the key is new");
+    };
+    cluster
+        .run(&TrustCommand::Configure(gate.removal()))
+        .unwrap();
+    assert_eq!(reason(cluster.world.apply(&installed)), "MOVED");
+}
+
+#[test]
+fn a_state_without_secrets_has_no_key_of_a_router_and_gets_all_back() {
+    let mut cluster = Cluster::new();
+    cluster.run(&put(router("gate", 1, "first", 1))).unwrap();
+    cluster.run(&key_change(2, false)).unwrap();
+    let whole = cluster.world.hosts.clone();
+    let (public, secrets) = whole.without_secrets();
+    cluster.world.hosts = public.clone();
+    assert_eq!(keys(&cluster), [0]);
+    assert_eq!(public.with_secrets(secrets), whole);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Answers `ClusterService.RotateAuthority` on the leader: the nodes that have followed, and who keeps access.
+//! Answers `ClusterService.RotateAuthority` on the leader: the nodes and routers that have followed, and who keeps access.
 
 use super::ClusterApi;
 use crate::api::grpc_status;
@@ -15,6 +15,9 @@ use tonic::Status;
 
 /// How long the nodes that answer may take for their new certificates.
 const FOLLOW_TIME: Duration = Duration::from_secs(10);
+
+/// How long the routers may take for their new keys. Another node may have to take them over first.
+const ROUTER_TIME: Duration = Duration::from_secs(15);
 
 /// The part of the caller's time that is left for the answer.
 const ANSWER_TIME: Duration = Duration::from_secs(1);
@@ -33,12 +36,17 @@ impl ClusterApi {
         deadline: Instant,
     ) -> Result<RotateAuthorityResponse, Status> {
         let answering = self.enrolment.answering().await;
+        let mut routers = Vec::new();
         if !check_only {
             let tls = Arc::clone(&self.handles.tls.borrow());
-            let rotated = self
-                .enrolment
-                .rotate(generation, by, &answering, &tls, deadline);
-            rotated
+            let enrolment = &self.enrolment;
+            let rotated = async {
+                enrolment
+                    .rotate(generation, by.clone(), &answering, &tls, deadline)
+                    .await?;
+                enrolment.replace_router_keys(&by, deadline).await
+            };
+            routers = rotated
                 .await
                 .map_err(|error| grpc_status::enrolment_failed(&error))?;
         }
@@ -66,7 +74,32 @@ impl ClusterApi {
                 false => response.pending.push(name),
             }
         }
+
+        let left = deadline.saturating_duration_since(Instant::now());
+        let time = left.saturating_sub(ANSWER_TIME).min(ROUTER_TIME);
+        let pending = self.routers_with_former_key(&routers, time).await;
+        routers.retain(|name| !pending.contains(name));
+        response.renewed_routers = routers;
+        response.pending_routers = pending;
         Ok(response)
+    }
+
+    /// Those of the routers with these `names` that have not installed their new key within `time`.
+    async fn routers_with_former_key(&self, names: &[String], time: Duration) -> Vec<String> {
+        let until = Instant::now() + time;
+        let mut applied = self.enrolment.reads.follow();
+        loop {
+            let state = Arc::clone(&applied.borrow_and_update());
+            let mut routers = state.projection.routers();
+            routers.retain(|router| names.contains(&router.name) && router.has_former_key());
+            // No node logs in to a router without a host key.
+            let mut logins = routers.iter().flat_map(|router| &router.login);
+            let is_expected = logins.any(|login| !login.host_key.is_empty());
+            let pending = Vec::from_iter(routers.iter().map(|router| router.name.clone()));
+            if !is_expected || !matches!(timeout_at(until, applied.changed()).await, Ok(Ok(()))) {
+                return pending;
+            }
+        }
     }
 
     /// Returns when node `id` applies the rule for the authority `signing`, and uses no certificate of a replaced one.

@@ -8,7 +8,7 @@ use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
 use crate::api::grpc_status;
 use cluster::network::Network;
-use hosts::trust::{Router, RouterKey, Setting, SettingChange, TrustCommand};
+use hosts::trust::{Router, RouterLogin, Setting, SettingChange, TrustCommand};
 use hosts::{Address, Command};
 use node_config::config::AllowedNetworks;
 use proto::cluster::{
@@ -79,14 +79,12 @@ impl ClusterApi {
             true => Vec::new(),
             false => warnings::find(&*self.routers.network, stored, &omitted, hosts).await,
         };
-        let public = |RouterKey(key): &RouterKey| key[32..].to_vec().into();
+        let keys = stored.login.iter().flat_map(RouterLogin::keys);
+        let mut public_keys = keys.map(|key| key.public().to_vec().into());
         let response = AddRouterResponse {
             router: Some(router_to_wire(stored)),
-            public_key: stored
-                .login
-                .as_ref()
-                .map(|it| public(&it.key))
-                .unwrap_or_default(),
+            public_key: public_keys.next().unwrap_or_default(),
+            former_public_keys: public_keys.collect(),
             warnings,
         };
         Ok(self.hosts.respond_at(response, revision))

@@ -3,7 +3,7 @@
 use hosts::trust::{TrustOutcome, TrustRejection, TrustReply};
 
 use super::login::{LoginChangedShape, LoginRejectionShape};
-use super::setting::{SettingChangedShape, SettingRejectionShape};
+use super::setting::{RouterKeyChangedShape, SettingChangedShape, SettingRejectionShape};
 use super::{InvitationShape, PinnedKeyShape};
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
@@ -21,6 +21,7 @@ oneof! {
         85 Login(_) as "": message(Box<LoginChangedShape>),
         86 WebRootSet,
         140 AuthorityReplaced,
+        150 RouterKey(_) as "router_key": message(RouterKeyChangedShape),
     }
 }
 
@@ -37,6 +38,7 @@ oneof! {
         85 Login(_) as "": message(Box<LoginChangedShape>),
         86 WebRootSet,
         140 AuthorityReplaced { generation }: uint32,
+        150 RouterKey(_) as "router_key": message(RouterKeyChangedShape),
     }
 }
 

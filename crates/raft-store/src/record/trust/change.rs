@@ -3,7 +3,7 @@
 use hosts::trust::{Admitted, Applicant, NewInvitation, TrustCommand, TrustEvent};
 
 use super::login::{LoginCommandShape, LoginShape, WebRootShape};
-use super::setting::SettingChangeShape;
+use super::setting::{RouterKeyChangeShape, SettingChangeShape};
 use super::{AuthorityShape, InvitationShape, PinnedKeyShape};
 use crate::record::stored::{Stored, load};
 use crate::record::wire::{FieldError, required};
@@ -39,6 +39,7 @@ oneof! {
             2 certificate: bytes,
             3 link: bytes,
         },
+        150 ChangeRouterKey(_) as "router_key": message(RouterKeyChangeShape),
     }
 }
 
@@ -77,6 +78,7 @@ oneof! {
         },
         8 Configured(_) as "configured": message(SettingChangeShape),
         140 AuthorityReplaced(_) as "authority_replaced": message(AuthorityShape),
+        150 RouterKeyChanged(_) as "router_key": message(RouterKeyChangeShape),
     }
     by hand {
         85 LoginChanged: message(Box<LoginMove>),

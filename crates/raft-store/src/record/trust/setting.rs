@@ -1,13 +1,14 @@
 //! Settings of the cluster: their rows, changes and answers.
 
 use hosts::trust::{
-    BackupSchedule, Destination, Machine, MachineAddress, Router, RouterKind, RouterLogin,
-    SecretUrl, Setting, SettingChange, SettingChanged, SettingRejection,
+    BackupSchedule, Destination, Machine, MachineAddress, Router, RouterKeyChange,
+    RouterKeyChanged, RouterKind, RouterLogin, SecretUrl, Setting, SettingChange, SettingChanged,
+    SettingRejection,
 };
 
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
-use crate::record::{MACHINES, ROUTERS, SETTINGS, UPSTREAM_SERVERS};
+use crate::record::{MACHINES, ROUTER_KEYS, ROUTERS, SETTINGS, UPSTREAM_SERVERS};
 
 /// The oldest format that supports a change of a setting.
 pub(crate) fn setting_format(change: &SettingChange) -> u32 {
@@ -15,6 +16,7 @@ pub(crate) fn setting_format(change: &SettingChange) -> u32 {
         SettingChange::Put(Setting::Schedule(schedule)) if schedule.keep.is_some() => MACHINES,
         SettingChange::Put(Setting::Destination(it)) if it.summary => MACHINES,
         SettingChange::Put(Setting::Machine(row)) if !row.upstream.is_empty() => UPSTREAM_SERVERS,
+        SettingChange::Put(Setting::Router(router)) if router.has_former_key() => ROUTER_KEYS,
         _ if change.changed().is_machine() => MACHINES,
         _ if change.changed().is_router() => ROUTERS,
         _ => SETTINGS,
@@ -93,6 +95,22 @@ message! {
         2 user: string,
         3 host_key: string,
         4 key: bytes,
+        5 former_keys: repeated bytes,
+    }
+}
+
+message! {
+    RouterKeyChangeShape for RouterKeyChange {
+        1 router: string,
+        2 key: bytes,
+        3 is_installed: bool,
+    }
+}
+
+message! {
+    RouterKeyChangedShape for RouterKeyChanged {
+        1 router: string,
+        2 is_installed: bool,
     }
 }
 

@@ -195,6 +195,7 @@ fn routers_keep_their_bytes_and_need_format_15() {
                 user: "pi".into(),
                 host_key: "ssh-ed25519 AAAA".into(),
                 key: RouterKey([7; 64]),
+                former_keys: Vec::new(),
             }),
         };
         let (removal, setting) = (router.removal(), Setting::Router(router.into()));

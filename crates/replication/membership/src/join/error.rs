@@ -82,6 +82,9 @@ pub enum EnrolError {
          its user write to the directory of its configuration"
     )]
     NotRecorded(#[source] identity::issue::WriteError),
+    /// The system returns no random numbers.
+    #[error("cannot create a key for a router")]
+    RouterKey(#[source] std::io::Error),
     /// The CA file of this node cannot be read.
     #[error("cannot read the CA file of this node")]
     AuthorityFile(#[source] PemFileError),

@@ -2,10 +2,11 @@
 //!
 //! The new key is stored on a majority of the voters, and then one change names it. Until that change the old authority
 //! signs, so an attempt can end anywhere. Each attempt has a key of its own: an earlier one may have reached a node that was
-//! stolen since.
+//! stolen since. The keys for routers follow, when the old authority can admit no node that would learn them.
 
 use super::{EnrolError, Enrolment, administrator, open_certificates};
-use hosts::trust::{AuthorityCertificate, TrustCommand, node_identity};
+use cluster::forward::WriteError;
+use hosts::trust::{AuthorityCertificate, RouterKeyChange, TrustCommand, node_identity};
 use hosts::{Actor, Projection};
 use identity::tls::{Tls, leads_to};
 use proto::concurrent::join_all;
@@ -69,6 +70,38 @@ impl Enrolment {
         self.change(replace, by, None, deadline).await?;
         tracing::info!(replaces, "the cluster has a new CA");
         Ok(())
+    }
+
+    /// Gives each router with a copy a new key, which the node that looks after it installs. Returns the names of these
+    /// routers: none while a member cannot read that change.
+    ///
+    /// # Errors
+    /// [`EnrolError`]. The request can be repeated.
+    pub async fn replace_router_keys(
+        &self,
+        by: &Actor,
+        deadline: Instant,
+    ) -> Result<Vec<String>, EnrolError> {
+        let view = self.reads.linearizable(deadline).await?;
+        let routers = view.projection.routers().into_iter();
+        let copies = routers.filter(|router| router.login.is_some());
+        let names = Vec::from_iter(copies.map(|router| router.name.clone()));
+        drop(view);
+
+        let mut replaced = Vec::new();
+        for router in names {
+            let change = TrustCommand::ChangeRouterKey(Box::new(RouterKeyChange {
+                router: router.clone(),
+                key: identity::router_key::generate().map_err(EnrolError::RouterKey)?,
+                is_installed: false,
+            }));
+            match self.change(change, by.clone(), None, deadline).await {
+                Ok(_) => replaced.push(router),
+                Err(EnrolError::Write(WriteError::OutdatedMembers(_))) => break,
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(replaced)
     }
 
     /// Gives the nodes that answer time for their pinned keys: the table may have got its first authority just now.

@@ -24,20 +24,20 @@ pub struct Installed {
 }
 
 /// The lines that root can paste on the router. Their last output is its host key.
-pub fn script(kind: RouterKind, public_key: &[u8]) -> String {
-    let commands = commands(kind, public_key);
+pub fn script(kind: RouterKind, public_keys: &[Vec<u8>]) -> String {
+    let commands = commands(kind, public_keys);
     format!("sh <<'END_OF_INSTALLATION'\n{commands}{KEEP}END_OF_INSTALLATION\n")
 }
 
-/// Logs in, and installs the receiver for the cluster's key. The client asks its questions on the terminal.
+/// Logs in, and installs the receiver for the first of the cluster's keys; the others are its former ones. The client asks its questions on the terminal.
 pub async fn install(
     router: &Destination,
     kind: RouterKind,
-    public_key: &[u8],
+    public_keys: &[Vec<u8>],
 ) -> Result<Installed, Failure> {
     let address = router.address.ip();
     let mut client = router.log_in()?;
-    let commands = format!("echo {START}\n{}", commands(kind, public_key));
+    let commands = format!("echo {START}\n{}", commands(kind, public_keys));
     let (mut said, mut warnings) = (Vec::new(), Vec::new());
     let (input, output) = (&mut client.stdin, &mut client.stdout);
     let talk = async {
@@ -94,11 +94,14 @@ impl Installed {
 }
 
 /// A shell runs no line that it has received only in part, because each is one command that a cut makes invalid.
-fn commands(kind: RouterKind, public_key: &[u8]) -> String {
+fn commands(kind: RouterKind, public_keys: &[Vec<u8>]) -> String {
+    let keys = public_keys
+        .iter()
+        .map(|key| format!(" '{}'", public_key_text(key)));
     format!(
-        "{}eval \"$setup\"\n{{ install_receiver {kind} '{}' </dev/null; }}\n",
+        "{}eval \"$setup\"\n{{ install_receiver {kind}{} </dev/null; }}\n",
         scripts(),
-        public_key_text(public_key)
+        String::from_iter(keys)
     )
 }
 

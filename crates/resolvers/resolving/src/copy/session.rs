@@ -23,6 +23,7 @@ use tokio::task::JoinError;
 use tokio::time::timeout;
 
 /// Why a session has ended, or has not begun.
+#[derive(Clone)]
 pub(super) struct Failure {
     pub(super) fault: Fault,
     /// The end of a sentence about the router.
@@ -97,6 +98,8 @@ pub(super) struct Login {
     client: Client,
     address: IpAddr,
     port: u16,
+    /// The client offers all of them: the router may still have a former key.
+    key_files: Vec<String>,
     home: Home,
     work: Work,
 }
@@ -120,7 +123,7 @@ impl Login {
             ));
         };
         let home = Home(directory);
-        let write = |name, bytes: &[u8]| {
+        let write = |name: &str, bytes: &[u8]| {
             DirBuilder::new()
                 .recursive(true)
                 .mode(0o700)
@@ -134,8 +137,11 @@ impl Login {
         };
         // Without an entry, dbclient would ask whether to trust the router.
         let known = format!("{address} {}\n", login.host_key);
+        let former = (1..=login.former_keys.len()).map(|number| format!("former-{number}"));
+        let key_files = Vec::from_iter(["key".to_owned()].into_iter().chain(former));
+        let mut keys = key_files.iter().zip(login.keys());
         write(".ssh/known_hosts", known.as_bytes())
-            .and_then(|()| write("key", &client.key_file(&login.key.0)))
+            .and_then(|()| keys.try_for_each(|(name, key)| write(name, &client.key_file(&key.0))))
             .map_err(|cause| {
                 Failure::of_node(&format!("cannot write to {}", home.0.display()), &cause)
             })?;
@@ -144,6 +150,7 @@ impl Login {
             client,
             address,
             port,
+            key_files,
             home,
             work,
         })
@@ -167,15 +174,8 @@ impl Login {
             ]);
             command.args(OPENSSH_OPTIONS.map(|option| format!("-o{option}")));
         }
-        command.args([
-            "-T",
-            "-i",
-            "key",
-            "-l",
-            "root",
-            "-p",
-            &self.port.to_string(),
-        ]);
+        command.args(self.key_files.iter().flat_map(|name| ["-i", name.as_str()]));
+        command.args(["-T", "-l", "root", "-p", &self.port.to_string()]);
         // A router without a password for root admits the client before it has shown the key, and forces no command.
         command.args([&self.address.to_string(), RECEIVER]);
         command

@@ -247,6 +247,7 @@ fn login(
             typed => checked_host_key(typed)?,
         },
         key: RouterKey([0; 64]),
+        former_keys: Vec::new(),
     })
 }
 
