@@ -65,12 +65,6 @@ fn a_link_signs_in_once_and_its_session_ends_with_the_certificate() {
         (&change["changed_by"], &change["changed_from"]),
         (&json!("admin:dev"), &json!("127.0.0.1"))
     );
-    assert!(
-        signed_in
-            .call("POST", "/logout", &[])
-            .header("set-cookie")
-            .contains("Max-Age=0")
-    );
 
     cluster.restart(["n1"]);
     let admin = Web::as_role(&cluster, "admin");
@@ -230,4 +224,50 @@ fn the_command_shows_a_qr_code_or_says_how_to_get_a_page() {
     let error = cluster.via("n1").run(&["web"]).refused(4, "NO_PAGE");
     assert!(error.hint.contains("[web]"), "{error:?}");
     TcpListener::bind(web.address()).unwrap();
+}
+
+#[test]
+fn after_a_sign_out_no_node_accepts_the_cookie_also_without_quorum_and_after_a_restart() {
+    let cluster = Cluster::of(3);
+    let others = ["n2", "n3"].map(|node| Web::of(&cluster, node).without_token());
+    let web = Web::of(&cluster, "n1").without_token();
+    let sign_in = || {
+        let link = cluster.via("n1").run(&["web"]).json();
+        let (_, code) = link["url"].as_str().unwrap().split_once("#login=").unwrap();
+        let answer = web.post("/login", &json!({ "link": code }));
+        let (cookie, _) = answer.header("set-cookie").split_once(';').unwrap();
+        cookie.to_owned()
+    };
+    let [ending, staying] = [sign_in(), sign_in()];
+    let status = |web: &Web, cookie: &str| web.with(&format!("cookie: {cookie}")).get("/me").status;
+    assert_eq!(status(&web, &ending), 200);
+    for (id, other) in (2..).zip(&others) {
+        let renamed = ending.replace("rh-1=", &format!("rh-{id}="));
+        assert_eq!(status(other, &renamed), 401);
+    }
+
+    cluster.kill(["n2", "n3"]);
+    let browser = web.with(&format!("cookie: {ending}; __Host-rh-2=other; theirs=1"));
+    let answer = browser.call("POST", "/logout", &[]);
+    assert_eq!(answer.status, 204);
+    let removed = answer
+        .head
+        .lines()
+        .filter(|line| line.contains("Max-Age=0"));
+    let mut removed = Vec::from_iter(removed.map(|line| line.split('=').next().unwrap()));
+    removed.sort_unstable();
+    assert_eq!(
+        removed,
+        ["set-cookie: __Host-rh-1", "set-cookie: __Host-rh-2"]
+    );
+    assert_eq!([status(&web, &ending), status(&web, &staying)], [401, 200]);
+
+    cluster.restart(["n1"]);
+    wait_for("the other session counts", || {
+        match status(&web, &staying) {
+            200 => Ok(()),
+            other => Err(other.to_string()),
+        }
+    });
+    assert_eq!(status(&web, &ending), 401);
 }

@@ -76,6 +76,15 @@ pub trait Node: Send + Sync + 'static {
     /// The TLS configuration of the next connection.
     fn tls(&self) -> Arc<ServerConfig>;
 
+    /// The node's secret, from which the key of cookies is derived.
+    fn secret(&self) -> Sha256;
+
+    /// Whether the session with this id was signed out.
+    fn is_signed_out(&self, session: u128) -> bool;
+
+    /// Notes a session as signed out, `until` all its cookies have expired. After an error, a restart forgets that.
+    fn sign_out(&self, session: u128, until: Timestamp) -> BoxFuture<'_, Result<(), String>>;
+
     /// Identifies the signing authority of the cluster. A new one ends all sessions.
     fn authority(&self) -> Sha256;
 
@@ -92,8 +101,6 @@ pub struct Settings {
     pub node_id: u64,
     /// The node's name.
     pub node_name: String,
-    /// The node's secret, from which the key of cookies is derived.
-    pub secret: Sha256,
     /// The identities of `token_file`, by the hashes of their tokens.
     pub tokens: BTreeMap<Sha256, Actor>,
     /// The sites whose scripts may call the API with a token.

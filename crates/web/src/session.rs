@@ -1,13 +1,16 @@
-//! The session of a browser: a signed cookie. The node stores nothing, so signing in needs no majority.
+//! The session of a browser: a cookie that only this node signs and accepts. The node stores only the sessions that were
+//! signed out, so neither signing in nor out needs a majority.
 
 use crate::App;
 use axum::http::HeaderMap;
-use axum_extra::extract::cookie::{Cookie, Key, SignedCookieJar};
+use axum_extra::extract::cookie::{Cookie, CookieJar, Key, SignedCookieJar};
 use hosts::{Actor, Sha256, Timestamp, sha256};
 
 /// The content of the cookie.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Session {
+    /// Random, and the same in all its cookies.
+    id: u128,
     pub(crate) actor: Actor,
     pub(crate) proof: Proof,
     /// Whether it lasts for 30 days and outlives the browser, instead of 12 hours.
@@ -39,6 +42,7 @@ impl Session {
             Proof::Version(_) => ends,
         };
         Self {
+            id: app.node.random(),
             actor,
             proof,
             remember,
@@ -49,28 +53,45 @@ impl Session {
     /// The session of a request, if its signature is right and it has not ended.
     pub(crate) fn of(app: &App, headers: &HeaderMap) -> Option<Self> {
         let cookie = SignedCookieJar::from_headers(headers, key(app)).get(&name(app))?;
-        Self::parse(cookie.value()).filter(|session| session.ends > now(app))
+        let session = Self::parse(cookie.value())?;
+        (session.ends > now(app) && !app.node.is_signed_out(session.id)).then_some(session)
     }
 
     /// The same session with a later end, if that is due.
     pub(crate) fn extended(self, app: &App) -> Option<Self> {
         let new = Self::new(app, self.actor, self.proof, self.remember);
-        (new.ends >= self.ends + EXTEND_AFTER).then_some(new)
+        (new.ends >= self.ends + EXTEND_AFTER).then_some(Self { id: self.id, ..new })
+    }
+
+    /// Makes the node refuse all its cookies. A copy may have been extended a moment ago.
+    pub(crate) async fn end(&self, app: &App) -> Result<(), String> {
+        let until = Timestamp::from_millis((now(app) + lifetime(self.remember)) * 1000);
+        app.node.sign_out(self.id, until).await
     }
 
     /// The part of a response that sets the cookie.
     pub(crate) fn cookie(&self, app: &App) -> SignedCookieJar {
-        jar(app, self.text(), self.remember.then(|| lifetime(true)))
+        let mut cookie = empty_cookie(&name(app), self.remember.then(|| lifetime(true)));
+        cookie.set_value(self.text());
+        SignedCookieJar::new(key(app)).add(cookie)
     }
 
-    /// The part of a response that removes the cookie.
-    pub(crate) fn removal(app: &App) -> SignedCookieJar {
-        jar(app, String::new(), Some(0))
+    /// The part of a response that removes the cookie. It also removes those of other nodes in the request's `headers`:
+    /// behind a virtual IP, the browser would be signed in again when the address moves.
+    pub(crate) fn removal(app: &App, headers: &HeaderMap) -> CookieJar {
+        let sent = CookieJar::from_headers(headers);
+        let ids = sent
+            .iter()
+            .filter_map(|cookie| cookie.name().strip_prefix(PREFIX)?.parse().ok());
+        let ids = ids.chain([app.settings.node_id]);
+        let removals = ids.map(|id: u64| empty_cookie(&format!("{PREFIX}{id}"), Some(0)));
+        removals.fold(CookieJar::new(), CookieJar::add)
     }
 
     /// The value of the cookie, without its signature.
     pub fn text(&self) -> String {
         let Self {
+            id,
             actor,
             proof,
             remember,
@@ -83,15 +104,16 @@ impl Session {
                 format!("k{key}-{}", not_after.as_millis())
             }
         };
-        format!("{ends} {remember} {proof} {actor}")
+        format!("{id:x} {ends} {remember} {proof} {actor}")
     }
 
     /// The reverse of [`Self::text`].
     pub fn parse(text: &str) -> Option<Self> {
-        let [ends, remember, proof, actor] = text.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+        let [id, ends, remember, proof, actor] = text.splitn(5, ' ').collect::<Vec<_>>()[..] else {
             return None;
         };
         Some(Self {
+            id: u128::from_str_radix(id, 16).ok()?,
             actor: actor.parse().ok()?,
             proof: match proof.split_at_checked(1)? {
                 ("v", digits) => Proof::Version(digits.parse().ok()?),
@@ -111,27 +133,28 @@ impl Session {
     }
 }
 
-fn jar(app: &App, value: String, seconds: Option<u64>) -> SignedCookieJar {
+fn empty_cookie(name: &str, seconds: Option<u64>) -> Cookie<'static> {
     let age = seconds
         .map(|seconds| format!("; Max-Age={seconds}"))
         .unwrap_or_default();
     let cookie = Cookie::parse(format!(
-        "{}=; Path=/; Secure; HttpOnly; SameSite=Strict{age}",
-        name(app)
+        "{name}=; Path=/; Secure; HttpOnly; SameSite=Strict{age}"
     ));
-    let mut cookie = cookie.expect("the cookie has a name");
-    cookie.set_value(value);
-    SignedCookieJar::new(key(app)).add(cookie)
+    cookie.expect("the cookie has a name")
 }
 
-/// Cookies ignore ports, so each node of a machine has its own name. With the prefix, only this host can set it.
+/// Cookies ignore ports, so each node of a machine has its own name.
 fn name(app: &App) -> String {
-    format!("__Host-rh-{}", app.settings.node_id)
+    format!("{PREFIX}{}", app.settings.node_id)
 }
+
+/// With `__Host-`, only this host can set the cookie.
+const PREFIX: &str = "__Host-rh-";
 
 /// The key depends on the signing authority of the cluster, so a new one ends all sessions.
 fn key(app: &App) -> Key {
-    let (secret, authority) = (app.settings.secret, app.node.authority());
+    let secret = app.node.secret();
+    let authority = app.node.authority();
     Key::from(
         &[1, 2]
             .map(|half| sha256(format!("cookie {half} {secret} {authority}")))

@@ -5,9 +5,10 @@
 
 mod allow;
 mod certificate;
-mod secrets;
+mod cookie_key;
+mod token_file;
 
-pub use secrets::parse_tokens;
+pub use token_file::parse_tokens;
 
 use super::core::Core;
 use super::port::Apis;
@@ -21,6 +22,7 @@ use cluster::accept::{Connection, RevokedLater};
 use cluster::network::{Listener, Network, accepted};
 use cluster::reads::Reads;
 use cluster::tasks::PartResult;
+use cookie_key::CookieKey;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use hosts::{Actor, Hostname, Projection, Sha256, Timestamp};
@@ -33,7 +35,6 @@ use node_config::config::{Config, WebConfig};
 use raft_store::blocking::run_blocking;
 use rustls::ServerConfig;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Semaphore, watch};
@@ -45,7 +46,7 @@ use tower::{Layer as _, ServiceExt as _};
 /// The page of this node.
 pub(super) struct Page {
     config: WebConfig,
-    data_dir: PathBuf,
+    cookie_key: Arc<CookieKey>,
     /// Whether the cluster has issued the certificate of this node.
     was_set_up: bool,
     memory: Option<u64>,
@@ -84,7 +85,7 @@ impl Page {
             state,
             reads: core.reads.clone(),
             config: web,
-            data_dir: config.data_dir.clone(),
+            cookie_key: Arc::new(CookieKey::new(directory, &*core.handles.clock)),
             was_set_up: config.stage.is_some(),
             memory: core.memory.bytes(),
             imports: Arc::clone(&apis.hosts.imports),
@@ -142,14 +143,14 @@ impl Page {
     }
 
     async fn try_to_open(&self) -> Result<(web::Settings, Box<dyn Listener>), String> {
-        let (data_dir, token_file) = (self.data_dir.clone(), self.config.token_file.clone());
-        let clock = Arc::clone(&self.handles.clock);
+        let cookie_key = Arc::clone(&self.cookie_key);
+        let path = self.config.token_file.clone();
         let read = run_blocking(self.handles.work, move || {
-            let tokens = token_file.as_deref().map(secrets::tokens).transpose()?;
-            let secret = secrets::cookie_key(&data_dir, &*clock)?;
-            Ok::<_, String>((tokens.unwrap_or_default(), secret))
+            let tokens = path.as_deref().map(token_file::tokens).transpose()?;
+            cookie_key.load()?;
+            Ok::<_, String>(tokens.unwrap_or_default())
         });
-        let (tokens, secret) = read.await.map_err(|error| error.to_string())??;
+        let tokens = read.await.map_err(|error| error.to_string())??;
         // If the node cannot sign a certificate, its own will do, and `follow` logs the cause.
         let refreshed = self.certificate.refresh().await;
         if self.config.certificate.is_some() {
@@ -166,7 +167,6 @@ impl Page {
         let settings = web::Settings {
             node_id: self.handles.id,
             node_name: own.name.clone(),
-            secret,
             tokens,
             origins: self.config.origins.clone(),
             rate: self.config.rate,
@@ -273,6 +273,23 @@ impl web::Node for Page {
 
     fn tls(&self) -> Arc<ServerConfig> {
         self.certificate.server()
+    }
+
+    fn secret(&self) -> Sha256 {
+        self.cookie_key.secret()
+    }
+
+    fn is_signed_out(&self, session: u128) -> bool {
+        self.cookie_key.is_signed_out(session)
+    }
+
+    fn sign_out(&self, session: u128, until: Timestamp) -> BoxFuture<'_, Result<(), String>> {
+        let key = Arc::clone(&self.cookie_key);
+        let clock = Arc::clone(&self.handles.clock);
+        let now = self.now();
+        let note = move || key.sign_out(session, until, now, &*clock);
+        let noted = run_blocking(self.handles.work, note);
+        async { noted.await.map_err(|error| error.to_string())? }.boxed()
     }
 
     fn authority(&self) -> Sha256 {

@@ -10,7 +10,7 @@
 //! | `STARTING` | a start is in its first minute | `server::start_mark` |
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
 //! | `VOTE_FOLDER` | the folder with the third vote | `config::vote_folder` |
-//! | `WEB_KEY` | signs the cookies of the page | `server::web` |
+//! | `WEB_KEY` | signs the cookies of the page; the sessions that were signed out | `server::web` |
 //! | `pki/` | certificate, key, authorities; on voters also their keys, and the certificate of the page | `setup`, `certificates`, `join::own_files`, `server::web` |
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `saved_hosts`, `recovery::former_nodes` |
 //! | `saved-base-*`, `saved-summary-*` | beside such a file of a node that has continued alone: its hosts before, and what has changed | `saved_hosts` |

@@ -16,6 +16,7 @@ struct Follower {
     committed: Projection,
     now: Mutex<Timestamp>,
     authority: Mutex<&'static str>,
+    signed_out: Mutex<Vec<(u128, Timestamp)>>,
 }
 
 impl Node for Follower {
@@ -47,6 +48,18 @@ impl Node for Follower {
     fn tls(&self) -> Arc<ServerConfig> {
         unreachable!()
     }
+    fn secret(&self) -> Sha256 {
+        Sha256::of("secret")
+    }
+    fn is_signed_out(&self, session: u128) -> bool {
+        let all = self.signed_out.lock().unwrap();
+        all.iter()
+            .any(|(id, until)| *id == session && self.now() < *until)
+    }
+    fn sign_out(&self, session: u128, until: Timestamp) -> BoxFuture<'_, Result<(), String>> {
+        self.signed_out.lock().unwrap().push((session, until));
+        Box::pin(async { Ok(()) })
+    }
     fn authority(&self) -> Sha256 {
         Sha256::of(*self.authority.lock().unwrap())
     }
@@ -54,7 +67,7 @@ impl Node for Follower {
         *self.now.lock().unwrap()
     }
     fn random(&self) -> u128 {
-        7
+        self.now().as_millis().into()
     }
 }
 
@@ -88,7 +101,6 @@ fn follower() -> (Arc<Follower>, App) {
     let settings = Settings {
         node_id: 1,
         node_name: "attic".into(),
-        secret: Sha256::of("secret"),
         tokens: Default::default(),
         origins: Vec::new(),
         rate: None,
@@ -187,4 +199,22 @@ async fn no_use_extends_a_session_beyond_the_end_of_its_certificate() {
         *node.now.lock().unwrap() = at(20);
         assert_eq!(Session::of(&app, &headers), None);
     }
+}
+
+#[tokio::test]
+async fn a_sign_out_also_ends_a_copy_that_was_extended_and_no_other_session() {
+    let (node, app) = follower();
+    let set_hours =
+        |hours: u64| *node.now.lock().unwrap() = Timestamp::from_millis(hours * 3_600_000);
+    let counts = |session: &Session| Session::of(&app, &with_cookie(&app, session)).is_some();
+    let new = || Session::new(&app, "admin:a".parse().unwrap(), Proof::Version(1), false);
+    let own = new();
+    set_hours(11);
+    let copy = own.clone().extended(&app).unwrap();
+    let other = new();
+
+    own.end(&app).await.unwrap();
+    assert_eq!([&own, &copy, &other].map(counts), [false, false, true]);
+    set_hours(22);
+    assert_eq!([&copy, &other].map(counts), [false, true]);
 }

@@ -114,7 +114,8 @@ pub(crate) async fn invite(
         InvitedRole::Viewer => Purpose::Viewer,
     };
     // A repeated request finds its invitation by the secret.
-    let (own, by) = (call.app.settings.secret, &call.caller.actor);
+    let own = call.app.node.secret();
+    let by = &call.caller.actor;
     let secret = sha256(format!("invitation {own} {by} {}", call.key.id));
     let message = InviteRequest {
         secret: secret.into_iter().take(SECRET_BYTES).collect(),

@@ -132,8 +132,10 @@ pub(crate) struct Logout {
 }
 
 /// Sign out
+///
+/// Ends the session, so that no copy of its cookie counts. It needs no quorum.
 #[utoipa::path(post, path = "/logout", tag = "access", request_body = Option<Logout>,
-    responses((status = 204, description = "The cookie is removed.")))]
+    responses((status = 204, description = "The session has ended, and its cookie is removed.")))]
 pub(crate) async fn logout(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<Peer>,
@@ -145,7 +147,10 @@ pub(crate) async fn logout(
         let caller = admit(&app, &headers, peer.remote).await?;
         account::sign_out_everywhere(&app, &caller, &request_key(&app, &headers)?).await?;
     }
-    Ok((StatusCode::NO_CONTENT, Session::removal(&app), ()).into_response())
+    if let Some(session) = Session::of(&app, &headers) {
+        session.end(&app).await.map_err(ApiError::internal)?;
+    }
+    Ok((StatusCode::NO_CONTENT, Session::removal(&app, &headers), ()).into_response())
 }
 
 #[derive(Deserialize, IntoParams)]

@@ -1,43 +1,18 @@
-//! The secrets of the page that are files of this node: the key of its cookies, and `token_file`. Blocks on the disk.
+//! Reads `token_file`. Blocks on the disk.
 
-use hosts::error_chain::chain;
 use hosts::{Actor, Role, Sha256};
 use hosts_formats::plain_text;
-use identity::clock::Clock;
-use identity::issue::write_private;
-use node_config::data_dir::WEB_KEY;
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{ErrorKind, Read as _};
+use std::fs::File;
+use std::io::Read as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-
-/// Length of the key in hexadecimal digits: 256 bits.
-const KEY_DIGITS: usize = 64;
 
 /// The shortest token: 128 bits in hexadecimal digits.
 const TOKEN_CHARS_MIN: usize = 32;
 
 /// Maximum size of `token_file`.
 const TOKEN_FILE_BYTES_MAX: u64 = 64 * 1024;
-
-/// Reads the key. A missing or damaged one is replaced, which ends all sessions.
-pub(super) fn cookie_key(data_dir: &Path, clock: &dyn Clock) -> Result<Sha256, String> {
-    let path = data_dir.join(WEB_KEY);
-    match fs::read(&path) {
-        Ok(key) if key.len() == KEY_DIGITS && key.iter().all(u8::is_ascii_hexdigit) => {
-            Ok(Sha256::of(key))
-        }
-        Err(cause) if cause.kind() != ErrorKind::NotFound => {
-            Err(format!("cannot read {}: {cause}", path.display()))
-        }
-        _ => {
-            let key = format!("{:032x}{:032x}", clock.seed(), clock.seed());
-            write_private(&path, &key).map_err(|error| chain(&error))?;
-            Ok(Sha256::of(key))
-        }
-    }
-}
 
 /// Reads `token_file`: the identities by the hashes of their tokens.
 pub(super) fn tokens(path: &Path) -> Result<BTreeMap<Sha256, Actor>, String> {
@@ -92,7 +67,8 @@ pub fn parse_tokens(text: &str) -> Result<BTreeMap<Sha256, Actor>, usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use identity::clock::SystemClock;
+    use identity::issue::write_private;
+    use std::fs;
 
     const TOKEN: &str = "0123456789abcdef0123456789abcdef";
 
@@ -126,15 +102,5 @@ mod tests {
                 "{line}"
             );
         }
-    }
-
-    #[test]
-    fn the_key_stays_unless_it_is_damaged() {
-        let dir = tempfile::tempdir().unwrap();
-        let key = || cookie_key(dir.path(), &SystemClock).unwrap();
-        let first = key();
-        assert_eq!(key(), first);
-        fs::write(dir.path().join(WEB_KEY), "").unwrap();
-        assert!(![first, Sha256::of("")].contains(&key()));
     }
 }
