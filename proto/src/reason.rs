@@ -86,6 +86,7 @@ crate::text_enum! {
         LeaseNotUsed = "LEASE_NOT_USED",
         Links = "LINKS",
         LinkUnknown = "LINK_UNKNOWN",
+        Localhost = "LOCALHOST",
         LostWrites = "LOST_WRITES",
         MacConflict = "MAC_CONFLICT",
         MacNotPossible = "MAC_NOT_POSSIBLE",

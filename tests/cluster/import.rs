@@ -288,3 +288,22 @@ fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
     assert_eq!(report["warnings"].as_array().unwrap().len(), 100);
     assert_eq!(report["warnings_total"], 150);
 }
+
+#[test]
+fn localhost_is_refused_and_skipped_as_an_invalid_line() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    cli.line("host add localhost 10.9.0.66")
+        .refused(2, "LOCALHOST");
+
+    let file = cluster.scratch("hosts.csv").to_str().unwrap().to_owned();
+    fs::write(
+        &file,
+        "ip_address,hostname\n10.9.0.66,localhost\n10.0.0.7,nas.lan\n",
+    )
+    .unwrap();
+    cli.run(&["import", &file]).refused(2, "LOCALHOST");
+    let report = cli.run(&["import", &file, "--invalid", "skip"]).json();
+    assert_eq!(report["created"], 1, "{report}");
+    assert_eq!(report["invalid"][0]["reason"], "LOCALHOST", "{report}");
+}

@@ -79,6 +79,7 @@ impl Projection {
     /// As [`Self::for_resolver`], with the hosts of all sites and failover lists.
     #[must_use]
     pub fn beside(mut self, entries: &ResolverEntries) -> Self {
+        self = self.without_localhost();
         for row in &entries.waiting.deleted {
             self.remove_entry(row);
         }
@@ -251,7 +252,7 @@ impl Projection {
     }
 
     /// Gives `row` only the names whose sets pass `keeps`, or removes it if none does.
-    fn keep_sets(&mut self, row: &Host, keeps: impl Fn(&RecordSet) -> bool) {
+    pub(crate) fn keep_sets(&mut self, row: &Host, keeps: impl Fn(&RecordSet) -> bool) {
         if row.record_sets().all(|set| keeps(&set)) {
             return;
         }

@@ -147,6 +147,9 @@ const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
 /// Adds the replacement of a router's key.
 const ROUTER_KEYS: u32 = 18;
 
+/// Adds the rejection of `localhost`.
+const LOCALHOST: u32 = 18;
+
 /// Moves the secrets out of the snapshot of a backup.
 const SEALED_BACKUPS: u32 = 18;
 

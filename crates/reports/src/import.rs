@@ -193,10 +193,10 @@ impl Changes {
     }
 }
 
-/// Whether a node has skipped this line because it clashes with a CNAME, a host or another line.
+/// Whether a node has skipped this line because it clashes with a CNAME, a host or another line, or is for `localhost`.
 fn is_clash(line: &FileLine) -> bool {
     let reason = line.reason.as_str();
-    Reason::from(reason) == Reason::CnameConflict
+    [Reason::CnameConflict, Reason::Localhost].contains(&Reason::from(reason))
         || matches!(
             ConflictCode::from(reason),
             ConflictCode::Taken | ConflictCode::Repeated

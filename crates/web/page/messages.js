@@ -83,7 +83,7 @@ const USABLE_HINTS = [
   // Limits.
   'TOO_MANY_REQUESTS', 'TOO_MANY_HOSTS', 'TOO_MANY_RECORDS', 'TOO_LARGE', 'FILE_TOO_LARGE', 'IMPORT_TOO_LARGE', 'CHANGE_TOO_LARGE', 'RESOURCE_EXHAUSTED',
   // Others.
-  'AMBIGUOUS', 'INVALID_RECORD', 'LEASE_NOT_USED', 'TOO_FEW_VOTERS', 'NO_RECOVERY_KEY',
+  'AMBIGUOUS', 'INVALID_RECORD', 'LOCALHOST', 'LEASE_NOT_USED', 'TOO_FEW_VOTERS', 'NO_RECOVERY_KEY',
 ];
 
 /** The words for a field of the request that must not be empty. @type {Record<string, string>} */

@@ -82,6 +82,7 @@ pub(crate) fn check_encodings(bytes: &[u8], format: FileFormat, parsed: &Parsed)
 /// Imports rows into an empty projection.
 pub(crate) fn imported(rows: &[Row]) -> Projection {
     let mut hosts = Projection::new();
+    let rows = Vec::from_iter(rows.iter().filter(|row| !is_of_localhost(row)));
     let command = Command::import(
         rows.iter().map(|row| row.host.clone()).collect(),
         ConflictMode::Skip,
@@ -133,4 +134,9 @@ fn stamp(command: &Command) -> Stamp {
         fingerprint: command.fingerprint(),
         seed: 1 << 64,
     }
+}
+
+/// Whether the cluster refuses the row for a name. An export of an earlier version may have it.
+pub(crate) fn is_of_localhost(row: &Row) -> bool {
+    row.host.names().any(|name| row.host.takes_localhost(name))
 }

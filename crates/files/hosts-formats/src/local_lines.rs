@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use hosts::{Address, Hostname};
+use hosts::{Address, Hostname, is_localhost};
 
 /// Whether a line only concerns one machine. `word` is its first word: an address, perhaps with a zone id. `own` are its
 /// [`own_names`].
@@ -45,27 +45,17 @@ pub(super) fn is_own_name(name: &str, own: &BTreeSet<String>) -> bool {
 
 /// Whether a name means another machine on each machine, at any address.
 pub fn is_local_name(name: &str) -> bool {
-    let name = without_root(name);
     let is_one_of = |name: &str, names: &[&str]| names.iter().any(|n| name.eq_ignore_ascii_case(n));
-    let Some((domain, last)) = name.rsplit_once('.') else {
-        let group = name
-            .get(..4)
-            .filter(|start| start.eq_ignore_ascii_case("ip6-"));
-        let group = group.or_else(|| {
-            name.get(..5)
-                .filter(|start| start.eq_ignore_ascii_case("ipv6-"))
-        });
-        return match group {
-            Some(start) => is_one_of(name.get(start.len()..).unwrap_or_default(), &IPV6_NAMES),
-            None => is_one_of(name, &LOCAL_NAMES),
-        };
-    };
-    match last.len() {
-        8 if last.eq_ignore_ascii_case("internal") => is_one_of(domain, &INTERNAL_NAMES),
-        // RFC 6761, 6.3.
-        9 => last.eq_ignore_ascii_case("localhost"),
-        11 | 12 => is_one_of(name, &LOCAL_DOMAIN_NAMES),
-        _ => false,
+    if is_localhost(name) {
+        return true;
+    }
+    let name = without_root(name);
+    if let Some((domain, last)) = name.rsplit_once('.') {
+        return last.eq_ignore_ascii_case("internal") && is_one_of(domain, &INTERNAL_NAMES);
+    }
+    match name.split_once('-') {
+        Some((start, rest)) => is_one_of(start, &["ip6", "ipv6"]) && is_one_of(rest, &IPV6_NAMES),
+        None => name.eq_ignore_ascii_case("broadcasthost"),
     }
 }
 
@@ -76,18 +66,8 @@ fn without_root(name: &str) -> &str {
 /// The address that Debian gives the own name of a machine, and that of the metadata service of a cloud.
 const OWN_ADDRESSES: [&str; 2] = ["127.0.1.1", "169.254.169.254"];
 
-const LOCAL_NAMES: [&str; 4] = ["localhost", "localhost4", "localhost6", "broadcasthost"];
-
-const LOCAL_DOMAIN_NAMES: [&str; 3] = [
-    "localhost.localdomain",
-    "localhost4.localdomain4",
-    "localhost6.localdomain6",
-];
-
 /// Names after `ip6-`, or `ipv6-` in SUSE.
-const IPV6_NAMES: [&str; 7] = [
-    "localhost",
-    "loopback",
+const IPV6_NAMES: [&str; 5] = [
     "localnet",
     "mcastprefix",
     "allnodes",

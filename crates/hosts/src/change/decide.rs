@@ -22,7 +22,7 @@ use crate::snapshot::schedule::is_scheduled;
 use crate::snapshot::{Difference, Label, MANUAL, SnapshotId};
 use crate::trust::{self, MemberNames};
 use crate::value::{Hostname, Revision, Role, Stamp};
-use crate::{record, reservation};
+use crate::{localhost, record, reservation};
 
 /// Decides which change `command` makes to `hosts`.
 ///
@@ -117,6 +117,9 @@ pub(crate) fn decide_moving<E: From<Rejection>>(
     let mut planned = plan_replacing_automatic(hosts, &mut change)?;
     if reach.takes_wildcards && twins::take_wildcards_along(hosts, &mut change, &planned) {
         planned = plan_replacing_automatic(hosts, &mut change)?;
+    }
+    if !matches!(change.reply, Reply::RolledBack(_) | Reply::Undone(_)) {
+        localhost::check(&planned.touched).map_err(Rejection::from)?;
     }
     trust::check_domain(hosts, &change, &planned)?;
     let needed_move = followed::needed_move(hosts, &change, &planned);

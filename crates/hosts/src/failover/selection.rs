@@ -140,7 +140,8 @@ impl Projection {
         }
     }
 
-    /// A copy without the enabled hosts that the nodes of `site` do not publish, for hosts files and sinks.
+    /// A copy without the enabled hosts that the nodes of `site` do not publish, and without `localhost`, for hosts files
+    /// and sinks.
     #[must_use]
     pub fn visible(&self, site: Option<&Site>) -> Self {
         let mut hidden = OldHosts::new();
@@ -151,7 +152,7 @@ impl Projection {
                 }
             }
         }
-        self.overlaid(&hidden)
+        self.overlaid(&hidden).without_localhost()
     }
 
     /// The sites of the lists of this hostname, in order; `None` is first if a host has no site.

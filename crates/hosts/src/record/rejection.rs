@@ -71,6 +71,9 @@ pub enum RecordRejection {
         "a record is no host: it has no aliases, policy or end, and its name and type do not change"
     )]
     HostField,
+    /// A host or record would have a name that means each machine itself.
+    #[error("{name} is reserved: on every machine, it means that machine itself")]
+    Localhost { name: RecordName },
 }
 
 impl RecordRejection {
@@ -82,6 +85,7 @@ impl RecordRejection {
             Self::NotFound { .. } | Self::UnknownId { .. } => "RECORD_NOT_FOUND",
             Self::TooMany => "TOO_MANY_RECORDS",
             Self::HostField => "INVALID_RECORD",
+            Self::Localhost { .. } => "LOCALHOST",
         }
     }
 }

@@ -23,6 +23,7 @@ mod import;
 mod import_ids;
 mod line_order;
 mod local_lines;
+mod localhost;
 mod machine_hosts;
 mod memory;
 mod merged_lines;

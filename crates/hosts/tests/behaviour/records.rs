@@ -40,7 +40,7 @@ const fn counts(created: u32, updated: u32, deleted: u32) -> RecordCounts {
 }
 
 impl World {
-    fn record(&mut self, line: &str) -> Result<Arc<Host>, Rejection> {
+    pub(crate) fn record(&mut self, line: &str) -> Result<Arc<Host>, Rejection> {
         let answer = self.run(&Command::AddHost(record(line)))?;
         Ok(answer.outcome.host().unwrap().clone())
     }

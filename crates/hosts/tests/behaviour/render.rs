@@ -43,7 +43,7 @@ fn office() -> World {
         "!10.0.0.3 off.lan",
         "10.0.0.2 ap.lan",
         "0.0.0.0 ads.example # blocked",
-        "::1 localhost",
+        "::1 loopback",
         "10.0.0.20 many.lan a1.lan a2.lan a3.lan a4.lan a5.lan a6.lan a7.lan a8.lan a9.lan # once",
     ];
     world

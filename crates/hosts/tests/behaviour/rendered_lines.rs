@@ -191,14 +191,17 @@ fn local_names_that_were_added_on_purpose_are_kept() {
         HostFields::new(address.parse::<hosts::Address>().unwrap(), name(hostname))
     };
     for host in [
-        at("127.0.0.1", "localhost"),
+        at("127.0.0.1", "app.localhost"),
         at("127.0.1.1", "attic"),
-        at("10.0.0.1", "localhost"),
+        at("10.0.0.1", "host.docker.internal"),
     ] {
         world.run(&Command::AddHost(host)).unwrap();
     }
     let text = exported(&world);
-    assert_eq!(names(&text), ["localhost", "localhost", "attic"]);
+    assert_eq!(
+        names(&text),
+        ["host.docker.internal", "app.localhost", "attic"]
+    );
     let options = RenderOptions::default();
     let rendered = String::from_utf8(render(&world.hosts, &options)).unwrap();
     let file = block::append(

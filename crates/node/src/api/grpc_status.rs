@@ -419,7 +419,7 @@ const fn record_code(rejection: &hosts::RecordRejection) -> Code {
         Is::NotFound { .. } | Is::UnknownId { .. } => Code::NotFound,
         Is::Duplicate { .. } | Is::CnameNotAlone { .. } => Code::AlreadyExists,
         Is::TooMany => Code::ResourceExhausted,
-        Is::HostField => Code::InvalidArgument,
+        Is::HostField | Is::Localhost { .. } => Code::InvalidArgument,
     }
 }
 

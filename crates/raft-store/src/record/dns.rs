@@ -179,6 +179,7 @@ const NOT_FOUND: u32 = 3;
 const UNKNOWN_ID: u32 = 4;
 const TOO_MANY: u32 = 5;
 const HOST_FIELD: u32 = 6;
+const LOCALHOST: u32 = 7;
 
 impl Stored<RecordRejectionShape> for RecordRejection {
     fn store(&self) -> RecordRejectionShape {
@@ -195,6 +196,7 @@ impl Stored<RecordRejectionShape> for RecordRejection {
             Self::UnknownId { id } => (UNKNOWN_ID, None, Some(*id)),
             Self::TooMany => (TOO_MANY, None, None),
             Self::HostField => (HOST_FIELD, None, None),
+            Self::Localhost { name } => (LOCALHOST, Some((name, RecordType::A)), None),
         };
         RecordRejectionShape {
             kind,
@@ -221,6 +223,7 @@ impl Stored<RecordRejectionShape> for RecordRejection {
                 UNKNOWN_ID => Self::UnknownId { id: id? },
                 TOO_MANY => Self::TooMany,
                 HOST_FIELD => Self::HostField,
+                LOCALHOST => Self::Localhost { name: set?.0 },
                 other => return Err(FieldError::unknown("kind", other, "value")),
             })
         })

@@ -31,6 +31,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
             Rejection::Mac(_) => RESERVATIONS,
+            Rejection::Record(hosts::RecordRejection::Localhost { .. }) => super::LOCALHOST,
             Rejection::Record(_) => RECORDS,
             Rejection::DeletesAll { .. } => EXACT,
             Rejection::ImportConflicts { shown, .. } if shown.iter().any(is_about_id) => EXACT,

@@ -36,6 +36,7 @@ fn every_reason_has_its_exit_status() {
         ("CNAME_CONFLICT", 3),
         ("TOO_MANY_RECORDS", 1),
         ("INVALID_RECORD", 2),
+        ("LOCALHOST", 2),
         ("SNAPSHOT_NOT_FOUND", 4),
         ("COMPACTED", 4),
         ("FUTURE_REVISION", 2),

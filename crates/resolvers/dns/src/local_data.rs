@@ -81,10 +81,6 @@ pub trait Source {
 /// The hosts with their completed names, the records, the leases, and the reverse names of hosts and leases.
 impl Source for View {
     fn records(&self, name: &str) -> Vec<String> {
-        // A zone of this name would replace the built-in one, which also has the other address family.
-        if name == "localhost" {
-            return Vec::new();
-        }
         let rows = match self.lookup(name) {
             Lookup::Rows(rows) => rows,
             _ => Vec::new(),

@@ -243,7 +243,12 @@ impl Reading {
             let names: Vec<_> = row.host.names().map(Hostname::as_str).collect();
             !is_importable(&format!("{} {}", row.host.data, names.join(" ")))
         });
-        for number in sort::set(local.map(|row| row.place.line)) {
+        let mut numbers = sort::set(local.map(|row| row.place.line));
+        let records = self
+            .records
+            .extract_if(.., |(_, record)| record.takes_localhost(&record.hostname));
+        numbers.extend(records.map(|(number, _)| number));
+        for number in numbers {
             self.keep(number, "it has a name that concerns only this machine");
         }
     }

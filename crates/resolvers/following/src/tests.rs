@@ -229,6 +229,20 @@ fn a_loopback_entry_is_reported_unless_it_is_of_localhost_or_in_a_block_list() {
 }
 
 #[test]
+fn no_entry_for_localhost_becomes_a_row() {
+    let file = SettingsFile {
+        path: "/etc/names".to_owned(),
+        syntax: Syntax::Dnsmasq,
+        text: "host-record=localhost,10.0.0.5\ncname=ip6-localhost,old.lan\naddress=/*.localhost/10.0.0.5\n\
+               txt-record=localhost,text\nhost-record=nas.lan,10.0.0.7\n"
+            .to_owned(),
+        is_writable: false,
+    };
+    let entries = Entries::of(&[file.into()]).unwrap();
+    assert_eq!(entries.rows.len(), 1, "{:?}", entries.rows);
+}
+
+#[test]
 fn a_repeated_record_is_one_row() {
     let mut cluster = Cluster::default();
     cluster.follow("a", "address=/*.apps.lan/10.0.0.8", Request);

@@ -44,7 +44,7 @@ pub use isc::{is_isc, isc_entries};
 pub use kea::{KEA_SUFFIXES, is_kea, kea_entries, parse_kea};
 pub use lines::Ipv6Addresses;
 pub use list::{Entry, LEASES_MAX, List, Version};
-pub use names::{Counts, FORBIDDEN, Names, SECOND_FILE_HEADER};
+pub use names::{Counts, Names, SECOND_FILE_HEADER, is_forbidden};
 pub use notes::{Row, Unused};
 pub use reservations::{Lag, Outcome, Reservations, Server};
 pub use resolver::LocalResolver;

@@ -311,7 +311,7 @@ impl<'a> Rules<'a> {
             name.eq_ignore_ascii_case(member)
                 || (is_beside_leases && label.eq_ignore_ascii_case(node))
         };
-        if FORBIDDEN.contains(&label) {
+        if is_forbidden(label) {
             return Err(Unused::Forbidden);
         }
         for (id, member) in self.input.members {
@@ -414,8 +414,12 @@ fn joined(parts: &[&str]) -> Result<Hostname, Unused> {
     Hostname::stored(&parts.join(".")).map_err(|_| Unused::TooLong)
 }
 
-/// Names by which programs find a proxy, a tunnel or the settings for mail.
-pub const FORBIDDEN: [&str; 5] = ["localhost", "wpad", "isatap", "autoconfig", "autodiscover"];
+/// Whether no device may have this label: it means each machine itself, or programs find a proxy, a tunnel or the settings
+/// for mail by it.
+pub fn is_forbidden(label: &str) -> bool {
+    let services = ["wpad", "isatap", "autoconfig", "autodiscover"];
+    hosts::is_localhost(label) || services.iter().any(|name| label.eq_ignore_ascii_case(name))
+}
 
 /// The first line of the second file.
 pub const SECOND_FILE_HEADER: &str =

@@ -77,7 +77,8 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
             management(hosts.named(name)).is_none()
                 || (host.followed_from().is_some() && lease_rows::has_row(host, name))
         });
-        plain.filter_map(move |name| {
+        let published = plain.filter(move |name| !host.takes_localhost(name));
+        published.filter_map(move |name| {
             Some(Entry {
                 name: name.to_string(),
                 value: host.address()?.to_string(),

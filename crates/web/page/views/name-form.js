@@ -241,7 +241,7 @@ export function time(values, field) {
 }
 
 export const PLACES = {
-  name: 'hostname', addresses: 'primary', expires_in_seconds: 'expires', DUPLICATE: 'hostname', FAILOVER_EXISTS: 'hostname', CNAME_CONFLICT: 'hostname',
+  name: 'hostname', addresses: 'primary', expires_in_seconds: 'expires', DUPLICATE: 'hostname', FAILOVER_EXISTS: 'hostname', CNAME_CONFLICT: 'hostname', LOCALHOST: 'hostname',
   OTHER_ADDRESS: 'primary', INVALID_TARGET: 'primary', CLOCK_NOT_SET: 'expires', EXPIRY_WITH_POLICY: 'expires',
   MAC_CONFLICT: 'mac', MAC_NOT_POSSIBLE: 'mac',
 };

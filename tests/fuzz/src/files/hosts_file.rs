@@ -6,7 +6,9 @@ use hosts::limits::{RENDERED_LINE_BYTES_MAX, RENDERED_NAMES_MAX};
 use hosts::{Data, Hostname, Projection, RenderOptions};
 use hosts_formats::{FileFormat, Invalid, Parsed, hosts_file, parse, render};
 
-use crate::round_trip::{check_encodings, check_error, check_skipped, exported, imported};
+use crate::round_trip::{
+    check_encodings, check_error, check_skipped, exported, imported, is_of_localhost,
+};
 
 /// Imports a file, and renders it with and without comments.
 pub fn run(bytes: &[u8]) {
@@ -30,7 +32,7 @@ pub fn run(bytes: &[u8]) {
     }
     check_encodings(bytes, FileFormat::Hosts, &parsed);
     let hosts = imported(&parsed.rows);
-    assert!(hosts.is_empty() == parsed.rows.is_empty());
+    assert!(hosts.is_empty() == parsed.rows.iter().all(is_of_localhost));
     for comments in [false, true] {
         check_rendering(&hosts, comments);
     }

@@ -182,10 +182,10 @@ fn inputs(view: &Applied) -> (Digest, Revision) {
 
 /// The view with the hosts that the nodes of `site` publish.
 fn selected(view: Arc<Applied>, site: Option<&Site>) -> Arc<Applied> {
-    match view.projection.has_policies() {
-        true => view.with_projection(view.projection.visible(site)),
-        false => view,
+    if view.projection.has_policies() || view.projection.has_localhost() {
+        return view.with_projection(view.projection.visible(site));
     }
+    view
 }
 
 /// The pause after a set of `hosts` with this number of `watchers`: it bounds the processor time of all watchers

@@ -325,3 +325,14 @@ fn an_update_with_a_lifetime_or_new_data_has_format_13() {
         );
     }
 }
+
+#[test]
+fn the_rejection_of_localhost_keeps_its_bytes() {
+    let name = "localhost".parse().unwrap();
+    frozen(
+        "rejection_localhost",
+        &Rejection::Record(RecordRejection::Localhost { name }),
+        record::encode_rejection,
+        record::decode_rejection,
+    );
+}

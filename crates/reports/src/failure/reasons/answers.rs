@@ -54,6 +54,7 @@ reasons! {
         "see what has the name with `router-hosts record list NAME` and `host search NAME`";
     TOO_MANY_RECORDS: Failed settled, "delete records that are no longer needed";
     INVALID_RECORD: Usage settled, "delete the record and add another one";
+    LOCALHOST: Usage settled, "choose another name";
     SNAPSHOT_NOT_FOUND: NotFound settled, "see `router-hosts snapshot list`";
     COMPACTED: NotFound,
         "name a later revision: `router-hosts log` lists the kept ones, `router-hosts host list` shows the current \

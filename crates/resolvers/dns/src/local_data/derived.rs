@@ -152,7 +152,7 @@ fn wildcard_records(view: &View, domain: &Hostname) -> Option<Vec<String>> {
     } else {
         return None;
     };
-    if below.is_empty() || name == "localhost" {
+    if below.is_empty() {
         return None;
     }
     let view = &*view.with_own_entries();

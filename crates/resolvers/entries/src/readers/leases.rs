@@ -1,6 +1,6 @@
 //! Lease files of dnsmasq, and the rules for the leases of all servers. The crate `leases` splits the lines.
 
-use ::leases::{DnsmasqLine, End, FORBIDDEN};
+use ::leases::{DnsmasqLine, End, is_forbidden};
 use hosts::Timestamp;
 
 use crate::readers::records::{Records, WhyLeftOut};
@@ -50,7 +50,7 @@ pub fn add(
     let why = match end {
         End::Over => WhyLeftOut::Ended,
         End::At(end) if end < now.as_millis() / 1000 => WhyLeftOut::Ended,
-        _ if FORBIDDEN.iter().any(|it| it.eq_ignore_ascii_case(label)) => WhyLeftOut::Forbidden,
+        _ if is_forbidden(label) => WhyLeftOut::Forbidden,
         _ => {
             records.short_lease = records.short_lease.or((label == name).then_some(line));
             return records.host(line, address, &[name], None);

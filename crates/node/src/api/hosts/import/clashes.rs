@@ -80,6 +80,9 @@ impl ReceivedImport {
                 Err(Rejection::Record(RecordRejection::CnameNotAlone { name })) => {
                     self.skip_name(&name, hosts);
                 }
+                Err(Rejection::Record(RecordRejection::Localhost { name })) => {
+                    self.skip_localhost(&name, hosts);
+                }
                 _ => {}
             }
             if self.clashes.len() == skipped {
@@ -117,6 +120,31 @@ impl ReceivedImport {
 
         let rows = self.rows().iter().zip(&self.places).enumerate();
         let rows = rows.filter(|(_, (row, _))| has_name(&row.host));
+        let lines = sort::map(rows.map(|(index, (_, place))| (index, line(*place))));
+        self.skip_hosts(lines);
+    }
+
+    /// Skips the new rows that must not have `name`.
+    fn skip_localhost(&mut self, name: &RecordName, hosts: &Projection) {
+        let cause = RecordRejection::Localhost { name: name.clone() };
+        let line = |place| import_line(place, cause.reason(), cause.to_string());
+        let name = &name.hostname;
+        let is_refused = |row: &HostFields| {
+            row.names().any(|held| held == name)
+                && row.takes_localhost(name)
+                && hosts.owner_of(&row.data, name).is_none()
+        };
+
+        if let Command::ImportHosts {
+            records: Some(records),
+            ..
+        } = Arc::make_mut(&mut self.command)
+        {
+            let skipped = records.rows.extract_if(.., |row| is_refused(row));
+            self.clashes.extend(skipped.map(|_| line(NO_LINE)));
+        }
+        let rows = self.rows().iter().zip(&self.places).enumerate();
+        let rows = rows.filter(|(_, (row, _))| is_refused(&row.host));
         let lines = sort::map(rows.map(|(index, (_, place))| (index, line(*place))));
         self.skip_hosts(lines);
     }
