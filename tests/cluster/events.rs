@@ -185,3 +185,12 @@ fn line_with(log: &str, parts: &[&str]) -> Result<String, String> {
         .find(|line| parts.iter().all(|part| line.contains(part)));
     line.map(str::to_owned).ok_or_else(|| log.to_owned())
 }
+
+#[test]
+fn the_output_of_a_hook_cannot_reverse_a_line_of_the_log() {
+    let hook = "[[hooks.on_success]]\nname = 'shout'\ncommand = 'echo a\u{202e}b >&2; exit 1'\n";
+    let cluster = Cluster::with(1, hook);
+    cluster.via_any().add("nas.lan", "10.0.0.7");
+    until_line(&cluster, "n1", &[r"a\u202eb"]);
+    assert!(!cluster.log("n1").contains('\u{202e}'));
+}

@@ -78,7 +78,7 @@ fn write_address(body: &mut String, address: Address) {
 /// Appends ` # comment`, truncated at a character boundary to `space` bytes; nothing if no character fits.
 fn write_comment(body: &mut String, host: &Host, space: usize) {
     const LEAD: &str = " # ";
-    let Some(comment) = &host.comment else {
+    let Some(comment) = host.comment.as_ref().and_then(Comment::for_file) else {
         return;
     };
     let text = comment.as_str();

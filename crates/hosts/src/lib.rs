@@ -21,6 +21,7 @@ mod change;
 mod consequence;
 mod counted;
 mod digest;
+pub mod direction;
 pub mod dynamic_update;
 mod encoding;
 pub mod error_chain;

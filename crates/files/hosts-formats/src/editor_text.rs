@@ -117,9 +117,10 @@ impl EditableText {
     /// [`EditErrors`] with all lines that cannot be read.
     pub fn read(&self, text: &[u8]) -> Result<Vec<Edit>, EditErrors> {
         let new = read_lines(text)?;
-        // As their lines are read: another form of a stored tag is no edit, and a line has no policy, TTL or end.
+        // As their lines are read: another form of a stored tag or comment is no edit, and a line has no policy, TTL or end.
         let old = self.hosts.iter().map(|host| HostFields {
             tags: shown_tags(host),
+            comment: host.comment.as_ref().and_then(hosts::Comment::for_file),
             policy: None,
             ttl: None,
             expires: None,
@@ -140,7 +141,13 @@ impl EditableText {
             }
             if *fields != new {
                 let (old, policy) = (host.clone(), host.policy.clone());
+                let edited = if new.comment == fields.comment {
+                    &host.fields
+                } else {
+                    &new
+                };
                 let new = HostFields {
+                    comment: edited.comment.clone(),
                     tags: with_hidden_tags(new.tags.clone(), host),
                     policy,
                     ttl: old.ttl,

@@ -126,8 +126,12 @@ pub(super) const NOTHING: &[u8] = b"[]\n";
 
 /// Appends a record on one line, without the line end.
 pub(super) fn write(out: &mut Vec<u8>, host: &Host, policy: PolicyColumns) {
-    serde_json::to_writer(out, &Record::new(host, policy))
-        .expect("a record has text keys, and writing to a vector does not fail");
+    append(out, &Record::new(host, policy));
+}
+
+fn append(out: &mut Vec<u8>, record: &impl Serialize) {
+    let text = serde_json::to_string(record).expect("a record has text keys");
+    out.extend_from_slice(hosts::direction::escaped(&text).as_bytes());
 }
 
 /// Appends a host with every key, so that an exact import also clears the fields that the host lacks.
@@ -168,7 +172,7 @@ pub(super) fn write_dns_record(out: &mut Vec<u8>, record: &Host) {
         comment: fields.comment,
         disabled: fields.disabled,
     };
-    serde_json::to_writer(out, &record).expect("writing texts to a vector does not fail");
+    append(out, &record);
 }
 
 /// State while the records of a file are parsed.

@@ -9,6 +9,7 @@
 mod block;
 mod consequences;
 mod device_lists;
+mod direction;
 mod edit;
 mod enabled;
 mod exact_import;

@@ -59,6 +59,7 @@ fn zone_lines(records: &[Host]) -> String {
         let comment = record
             .comment
             .as_ref()
+            .and_then(hosts::Comment::for_file)
             .map(|text| format!(" ; {}", text.as_str()));
         format!(
             "{}.{ttl} IN {} {}{}\n",

@@ -36,7 +36,7 @@ pub fn line(host: &HostFields) -> String {
     for tag in tags.iter().filter(|tag| !tag.marks_following()) {
         line.extend([" ", TAG, tag.as_str()]);
     }
-    if let Some(comment) = comment {
+    if let Some(comment) = comment.as_ref().and_then(Comment::for_file) {
         line.extend([" # ", comment.as_str()]);
     }
     line

@@ -143,10 +143,12 @@ fn write_lines() {
 }
 
 fn write(stream: Stream, line: &[u8]) {
+    let line = String::from_utf8_lossy(line);
+    let line = hosts::direction::escaped(&line);
     // A closed stream or a full disk cannot be reported anywhere.
     let _lost = match stream {
-        Stream::Output => io::stdout().write_all(line),
-        Stream::Error => io::stderr().write_all(line),
+        Stream::Output => io::stdout().write_all(line.as_bytes()),
+        Stream::Error => io::stderr().write_all(line.as_bytes()),
     };
 }
 
