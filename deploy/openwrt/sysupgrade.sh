@@ -2,7 +2,7 @@
 # What an upgrade of OpenWrt and a backup keep of a node. Install it as /lib/upgrade/router-hosts.sh, which sysupgrade reads.
 #
 # An upgrade keeps everything except the program. A backup omits the Raft state: a node must never start on an older copy of it.
-# It also omits the passwords of AdGuard Home.
+# It also omits all keys, tokens and passwords, because nothing encrypts it. A restored router joins by invitation.
 
 # router_hosts_conffiles LIST: corrects the list of files to keep. Standard output may be the archive.
 router_hosts_conffiles() {
@@ -13,13 +13,29 @@ router_hosts_conffiles() {
     find /etc/dnsmasq.router-hosts /etc/router-hosts-reservations/router-hosts \
         /etc/init.d/router-hosts-names /etc/rc.d/[SK]??router-hosts-names 2>/dev/null >>"$1" || true
     if [ -n "$CONF_BACKUP" ] || [ "$CONF_BACKUP_LIST" = 1 ]; then
-        find /etc/router-hosts \( -type f -o -type l \) | grep -v -e /raft/ -e '/adguard[^/]*\.login$' -e '/adguard[^/]*\.tmp$' >>"$1"
+        find /etc/router-hosts \( -type f -o -type l \) | while IFS= read -r router_hosts_file; do
+            router_hosts_is_private "$router_hosts_file" || echo "$router_hosts_file"
+        done >>"$1"
     else
         # The copy is complete only after the node has stopped.
         [ ! -e /etc/init.d/router-hosts ] || /etc/init.d/router-hosts stop
         find /etc/router-hosts \( -type f -o -type l \) >>"$1"
     fi
     router_hosts_keep_script "$1"
+}
+
+# router_hosts_is_private FILE: whether a backup must omit it.
+router_hosts_is_private() {
+    case $1 in */raft/* | */pki/* | */ssh/* | */client/* | *WEB_KEY* | */adguard*.login | */adguard*.tmp) return 0 ;; esac
+    # The archive has only the name that a link leads to.
+    [ ! -L "$1" ] || return 1
+    case $1 in *.backup)
+        # Up to version 0.10, a backup has its secrets as plain text.
+        ! tail -c 65536 "$1" | grep -q '"secrets_bytes"'
+        return
+    esac
+    grep -q 'PRIVATE KEY-----' "$1" ||
+        grep -sE '^[^#]*(token|login)_file' /etc/router-hosts/node.toml | tr "\"'" // | grep -qF "/${1##*/}/"
 }
 
 # Saves the hosts for dnsmasq, and a backup for `cluster init --restore`.

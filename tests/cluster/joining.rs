@@ -32,6 +32,7 @@ use crate::support::{
 mod certified_names;
 mod former;
 mod leaving;
+mod lost_keys;
 mod receivers;
 mod recovery;
 mod restore;

@@ -9,6 +9,7 @@ mod leaving;
 mod moving_in;
 mod obstacles;
 mod openwrt_entries;
+mod openwrt_secrets;
 pub(crate) mod pihole;
 mod records;
 mod removal;

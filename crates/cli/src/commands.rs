@@ -281,6 +281,8 @@ fn run_with_client(
     let settings = settings(global);
     let output = output(global, &settings);
     let result = settings.and_then(|settings| {
+        #[cfg(feature = "node")]
+        machine::setup::root_access::require_keys(&settings)?;
         let mut client = Client::new(&settings, global.timeout)?;
         client.enter(settings.session);
         client.add_learned_nodes();

@@ -244,7 +244,6 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
         [
             "/cert.pem",
             "/data/MEMBER",
-            "/data/pki/key.pem",
             "/etc/passwd",
             "/names/hosts",
             "/node.toml"

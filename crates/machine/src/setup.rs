@@ -7,6 +7,7 @@ mod entries;
 mod existing;
 mod gateway;
 mod leave;
+mod lost_keys;
 mod machine;
 mod new_node;
 mod open_port;
@@ -30,6 +31,7 @@ pub use entries::{Follow, NewRouter, follow, follow_here, follow_router, take_fr
 pub use existing::keep_existing;
 pub use gateway::Gateway;
 pub use leave::{Leave, leave, refuse_copy, report::Left};
+pub use lost_keys::refuse_lost_keys;
 pub use new_node::{init, join, rejoin, renew_ended, return_to};
 pub use options::{Options, TakeOver};
 pub use recover::recover;

@@ -41,28 +41,13 @@ printf '%s\n' no-resolv dhcp-leasefile=/run/leases dhcp-range=192.168.1.50,192.1
 touch /etc/init.d/odhcpd
 /etc/init.d/dnsmasq restart";
 
-#[test]
-fn after_a_restore_the_package_advises_a_rejoin_only_if_the_others_can_have_a_quorum() {
-    let machine = Machine::boot();
-    let postinst = include_str!("../../../dist/openwrt/postinst");
-    machine.run(&format!("cat >/run/postinst <<'END'\n{postinst}END"));
-    for (members, vote_folder, next) in [
-        (
-            2,
-            "",
-            "Next, on the other node: router-hosts cluster continue",
-        ),
-        (2, "/mnt/nas", "Next: router-hosts cluster rejoin"),
-        (3, "", "Next: router-hosts cluster rejoin"),
-    ] {
-        let printed = machine.run(&format!(
-            "data=/run/restored/etc/router-hosts/data; mkdir -p $data
-            printf '{}' >$data/MEMBER; printf '{vote_folder}' >$data/VOTE_FOLDER
-            IPKG_INSTROOT=/run/restored sh /run/postinst",
-            "[[members]]\n".repeat(members)
-        ));
-        has(&printed, &[next]);
-    }
+/// The command that writes a script of the package to `path`, with the paths of `machine`.
+pub(super) fn install(machine: &Machine, script: &str, path: &str) -> String {
+    let program = machine.run("command -v router-hosts");
+    let script = script
+        .replace("/usr/bin/router-hosts", program.trim())
+        .replace("/lib/upgrade", "/run");
+    format!("cat >{path} <<'END'\n{script}END")
 }
 
 /// A backup, a reset, a restore, and a boot in which only dnsmasq starts.
@@ -118,12 +103,18 @@ fn kept_records_answer_after_a_boot_of_openwrt_until_the_node_runs() {
 fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
     let machine = Machine::boot();
     machine.run(OPENWRT);
-    let program = machine.run("command -v router-hosts");
-    let hook = include_str!("../../../deploy/openwrt/sysupgrade.sh")
-        .replace("/usr/bin/router-hosts", program.trim())
-        .replace("/lib/upgrade", "/run");
+    machine.run(&install(
+        &machine,
+        include_str!("../../../deploy/openwrt/sysupgrade.sh"),
+        "/run/hook",
+    ));
+    machine.run(&install(
+        &machine,
+        include_str!("../../../dist/openwrt/postinst"),
+        "/run/postinst",
+    ));
     machine.run(&format!(
-        "cat >/run/hook <<'END'\n{hook}END\n{SECTIONS}
+        "{SECTIONS}
         {INIT} --connect --entries read-only; router-hosts dns follow --off
         sed -i '/^list address/d; /^config domain/,/nas.lan/d' /etc/config/dhcp; /etc/init.d/dnsmasq restart
         router-hosts record add note.lan TXT kept
@@ -146,7 +137,11 @@ fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
     machine.run(RESTORE);
     assert_eq!(machine.run(answers), expected);
     let restore = "--restore /etc/router-hosts/names/cluster.backup";
-    machine.fails("router-hosts cluster rejoin", &[restore]);
+    machine.fails("router-hosts status", &[restore]);
+    has(
+        &machine.run("sh -c 'restore_settings() { :; }; . /run/postinst'"),
+        &[restore],
+    );
     machine.run(&format!("{INIT} {restore}"));
     machine.run(
         "router-hosts host add newer.lan 192.168.1.10 --wait; /etc/init.d/router-hosts-names save

@@ -71,6 +71,10 @@ fn supervise() -> u8 {
 
 /// Runs the node, and returns the exit status.
 fn serve(path: &Path, output: &Output) -> u8 {
+    if let Err(failure) = setup::refuse_lost_keys(path) {
+        let message = format!("{}: {}", failure.message, failure.hint.unwrap_or_default());
+        return fail(BAD_CONFIGURATION, &io::Error::other(message));
+    }
     match ticket::restore(path) {
         Ok(false) => {}
         Ok(true) => {

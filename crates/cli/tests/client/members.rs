@@ -92,7 +92,19 @@ fn a_removal_that_leaves_no_spare_voter_needs_a_confirmation() {
     let message = "without n2, changes need the only node left";
     assert_eq!(refused.error()["message"], json!(message));
 
-    let report = bench.run("cluster remove n2 --yes -f json").json();
+    let removal = bench.run("cluster remove n2 --yes -f json");
+    let mut report = removal.json();
+    let warning = report.as_object_mut().unwrap().remove("warnings").unwrap()[0].clone();
+    let warning = warning.as_str().unwrap();
+    assert!(
+        warning.starts_with("the disk of n2 may still have"),
+        "{warning}"
+    );
+    assert!(
+        removal.stderr.contains("cluster rotate-ca"),
+        "{}",
+        removal.stderr
+    );
     assert_eq!(
         report,
         json!({ "removed": { "id": 2, "name": "n2" }, "voters": 1 })

@@ -39,6 +39,11 @@ pub async fn keep_existing(
         return Ok(false);
     }
 
+    if invitation.is_some() && node.has_lost_keys() {
+        return Ok(false);
+    }
+    super::refuse_lost_keys(&machine.config)?;
+
     let config = Config::load(&machine.config).map_err(refused)?;
     let is_running = node.is_running().map_err(refused)?;
     let mut existing = compare(&config, setup)?;

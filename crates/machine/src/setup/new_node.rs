@@ -104,6 +104,7 @@ pub async fn return_to(path: &Path, user: &impl User) -> Result<(), Failure> {
 /// certificate has ended, only gets a new certificate.
 pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
+    super::refuse_lost_keys(&machine.config)?;
     let config = Config::load(&machine.config).map_err(cannot_rejoin)?;
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {

@@ -44,7 +44,7 @@ pub(super) async fn set_aside(
     };
     let name = node.own().map_or("this node", |own| &own.name);
     match &node.member {
-        _ if node.is_removed => {}
+        _ if node.is_removed || node.has_lost_keys() => {}
         // An earlier attempt may have been interrupted.
         None => {
             return Ok(Some(Earlier {
@@ -69,7 +69,8 @@ pub(super) async fn set_aside(
     let data = node.config.data_dir.display();
     let facts =
         format!("{name} was removed from its cluster, and joining replaces its data in {data}");
-    let asks = user.must_confirm(setup.yes).map_err(|_| {
+    let is_agreed = setup.yes || node.has_lost_keys();
+    let asks = user.must_confirm(is_agreed).map_err(|_| {
         Failure::of(reasons::NO_TERMINAL, &facts).hint("add --yes; its settings and hooks stay")
     })?;
     if asks {

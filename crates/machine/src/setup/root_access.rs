@@ -19,13 +19,21 @@ use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
 use membership::join::{AuthorityKeys, administrator, is_administrator};
 use node_config::config::Config;
-use reports::failure::chain;
+use reports::failure::{Failure, chain};
 use std::error::Error;
 use std::path::{Path, PathBuf};
 
 /// Whether these settings are those of root on a node, and one of its files is missing.
 pub fn is_incomplete(settings: &Settings) -> bool {
     files_of_root(settings).is_some_and(|(_, it)| !(it.are_complete() && it.config().exists()))
+}
+
+/// Fails with the way back if these settings are those of root on a node, and both have lost their keys.
+pub fn require_keys(settings: &Settings) -> Result<(), Failure> {
+    match files_of_root(settings) {
+        Some((node, files)) if !files.are_complete() => super::refuse_lost_keys(&node),
+        _ => Ok(()),
+    }
 }
 
 /// The configuration of this user's node and the files of root on it, unless the settings are those of another client.

@@ -121,6 +121,18 @@ impl LeavingNode {
         self.is_removed || self.config.data_dir.join(MEMBER).exists()
     }
 
+    /// Whether it has neither data nor a key, as after the restore of a backup of OpenWrt. It needs an invitation then.
+    pub fn has_lost_keys(&self) -> bool {
+        let data_dir = &self.config.data_dir;
+        let needed = [
+            data_dir.join("raft"),
+            config::member_tls(data_dir).key,
+            config::member_tls(&ticket_directory(&self.path)).key,
+        ];
+        let is_missing = |path: &PathBuf| matches!(fs::exists(path), Ok(false));
+        self.member.is_some() && !self.is_removed && needed.iter().all(is_missing)
+    }
+
     /// Reads the state of the node, which must not run; `None` if it has no log, or no change.
     ///
     /// # Errors
