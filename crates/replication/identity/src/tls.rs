@@ -40,7 +40,7 @@ use verify::{CallerVerifier, PeerVerifier};
 /// The cryptography of all TLS connections, also of those to other servers.
 #[expect(
     deprecated,
-    reason = "ring has no post-quantum key exchange; aws-lc has, but is a second, larger library"
+    reason = "aws-lc-rs does not fit into the binary for routers; Cargo.toml has the sizes"
 )]
 pub fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
