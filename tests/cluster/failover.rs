@@ -1,6 +1,7 @@
 //! Failover names and sites, as the command line shows them.
 
 mod commands;
+mod database;
 mod sites;
 
 use crate::support::Cluster;

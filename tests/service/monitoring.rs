@@ -72,6 +72,10 @@ impl Seen {
         for id in nodes {
             for (name, value) in scrape(cluster, *id).await {
                 let (metric, _) = name.split_once('{').unwrap_or((name.as_str(), ""));
+                // These two say everything by their labels.
+                let is_set =
+                    ["router_hosts_problem", "router_hosts_failover_answer"].contains(&metric);
+                let value = if is_set { name.clone() } else { value };
                 self.0.entry(metric.to_owned()).or_default().insert(value);
             }
         }
@@ -162,6 +166,13 @@ async fn every_metric_changes_with_what_it_measures() {
     let down = "router_hosts_names_down";
     seen.until(&cluster, leader, down, |value| value == 1.0)
         .await;
+    for sample in [
+        r#"router_hosts_problem{code="NAME_DOWN",subject="db.lan",severity="warning",cause=""}"#,
+        r#"router_hosts_failover_answer{name="db.lan",address="10.0.0.7"}"#,
+    ] {
+        seen.until(&cluster, leader, sample, |value| value == 1.0)
+            .await;
+    }
 
     // Calls, an edit session and a client that watches.
     for id in 1..=3 {
@@ -297,7 +308,7 @@ fn assert_are_described(seen: &Seen) {
         let used = text(&root.join(file));
         let words = used.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
         let used: BTreeSet<_> = words.filter(is_metric).collect();
-        assert!(used.len() >= 10, "{file}: {used:?}");
+        assert!(used.contains("router_hosts_problem"), "{file}: {used:?}");
         for metric in used {
             assert!(seen.0.contains_key(metric), "{file}: there is no {metric}");
         }

@@ -11,8 +11,8 @@ use proto::cluster::{RemoveNodeRequest, StatusRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest, ForwardHead,
-    ForwardRequest, Reply, Route, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest,
-    WaitPublishedPeer, WatchChecksRequest,
+    ForwardRequest, RelayRequest, Reply, Route, ShareLeasesRequest, StatusPeer,
+    UseVoteFolderRequest, WaitPublishedPeer, WatchChecksRequest,
 };
 use raft_store::raft::{AppendEntriesRequest, AppendEntriesResponse, RaftVote};
 use raft_store::record::{
@@ -548,6 +548,10 @@ async fn call_all(
     let checks = WatchChecksRequest {
         route: route.clone(),
     };
+    let relay = RelayRequest {
+        route: route.clone(),
+        ..RelayRequest::default()
+    };
     let leases = ShareLeasesRequest {
         route: route.clone(),
         ..Default::default()
@@ -605,6 +609,7 @@ async fn call_all(
             done(client.use_vote_folder(folder).await),
         ),
         ("watch_checks", done(client.watch_checks(checks).await)),
+        ("relay", done(client.relay(relay).await)),
         ("share_leases", done(client.share_leases(leases).await)),
         ("prepare", done(client.prepare(envelope()).await)),
     ]

@@ -26,8 +26,8 @@ use proto::leases::{GetReservationRequest, ListLeasesRequest};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{
     AuthorityKey, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardRequest, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest, WaitPublishedPeer,
-    WatchChecksRequest,
+    ForwardRequest, RelayRequest, ShareLeasesRequest, StatusPeer, UseVoteFolderRequest,
+    WaitPublishedPeer, WatchChecksRequest,
 };
 use proto::session::session_service_client::SessionServiceClient;
 use proto::session::{
@@ -112,7 +112,7 @@ const MANAGES: [&str; 21] = [
     "change_login",
     "cancel_invitation",
 ];
-const PEERS: [&str; 24] = [
+const PEERS: [&str; 25] = [
     "peer uninstall_router",
     "peer test_destinations",
     "peer append",
@@ -132,6 +132,7 @@ const PEERS: [&str; 24] = [
     "peer use_vote_folder",
     "peer watch_checks",
     "peer share_leases",
+    "peer relay",
     "list_seen",
     "forwarded greet",
     "forwarded enrol",
@@ -579,6 +580,10 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         (
             "peer share_leases",
             done(peer.share_leases(ShareLeasesRequest::default()).await),
+        ),
+        (
+            "peer relay",
+            done(peer.relay(RelayRequest::default()).await),
         ),
         (
             "list_leases",

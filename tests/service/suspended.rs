@@ -47,7 +47,7 @@ const FOR_ALL: [(&str, Answer); 23] = [
 ];
 
 /// The answers of `PeerService` to nodes. Clients may call none of its methods.
-const FOR_NODES: [(&str, Answer); 16] = [
+const FOR_NODES: [(&str, Answer); 17] = [
     ("Append", NO_EFFECT),
     ("Vote", NO_EFFECT),
     ("PreVote", NO_EFFECT),
@@ -62,6 +62,7 @@ const FOR_NODES: [(&str, Answer); 16] = [
     ("FetchAuthority", UNAVAILABLE),
     ("UseVoteFolder", NO_EFFECT),
     ("WatchChecks", NO_EFFECT),
+    ("Relay", NO_EFFECT),
     ("ShareLeases", NO_EFFECT),
     ("OfALaterVersion", UNKNOWN),
 ];

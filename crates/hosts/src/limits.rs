@@ -276,7 +276,7 @@ pub const CHECK_PATH_CHARS_MAX: usize = 256;
 /// Ranges of the statuses that pass an HTTP check.
 pub const CHECK_STATUS_RANGES_MAX: usize = 8;
 
-/// Bytes of the text that an HTTP check looks for.
+/// Bytes of the text that a check looks for, and of the one that a TCP check sends.
 pub const CHECK_TEXT_BYTES_MAX: usize = 128;
 
 /// Upper limit of the time for which probes must fail before a node finds their target down.

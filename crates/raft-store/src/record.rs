@@ -153,5 +153,8 @@ const LOCALHOST: u32 = 18;
 /// Moves the secrets out of the snapshot of a backup.
 const SEALED_BACKUPS: u32 = 18;
 
+/// Adds the texts of TCP checks.
+const TCP_TEXTS: u32 = FormatLevel::TCP_TEXTS;
+
 /// What a member reads that has not reported its format: that of version 0.10.0, the oldest that can be a member.
 pub const UNREPORTED: u32 = 17;

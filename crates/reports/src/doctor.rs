@@ -79,7 +79,7 @@ pub enum Part {
 pub enum Outcome {
     /// It works.
     Continues,
-    /// Of failover names, only the autonomous ones move. DNS has the names of the cluster, but no upstream server for
+    /// Of failover names, only the autonomous and the elected ones move. DNS has the names of the cluster, but no upstream server for
     /// Internet names.
     Partly,
     /// It does not work.

@@ -19,7 +19,7 @@ pub use states::{AnswerReason, FailoverMode, Opinion, ProbeFailure, Standing, Ta
 pub use timeline::{MoveView, VerdictView};
 
 use crate::status::some;
-use hosts::failover::hold_down;
+use hosts::failover::recovery_wait;
 use proto::convert::timestamp_from_wire;
 use proto::{failover as pb, v1};
 use serde::Serialize;
@@ -38,11 +38,15 @@ pub struct Name {
     pub since: Option<String>,
     /// The revision of that move.
     pub since_revision: Option<u64>,
-    /// Whether a node without quorum moves it: all enabled hosts of this list, and of the list without a site, have that
+    /// Whether it is autonomous: all enabled hosts of this list, and of the list without a site, have that
     /// mode.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub autonomous: bool,
+    /// Whether a node without quorum moves it, because it is autonomous or elected.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub needs_no_quorum: bool,
     /// Changes with the settings of the list of this site, but not with its answer. A node of version 0.10.0 has none.
     #[schema(value_type = String)]
     pub version: Option<String>,
@@ -70,6 +74,14 @@ pub struct Answer {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub last_known: bool,
+    /// Present if the verdict is "up", but all observers that answer find these addresses down.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub is_failing: bool,
+    /// The addresses of an elected name that pass its check, if they are more than one server.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub rival_primaries: Vec<String>,
 }
 
 /// A host of a name.
@@ -146,6 +158,7 @@ impl From<pb::Name> for Name {
             since: since.map(|time| time.to_string()),
             since_revision,
             autonomous: false,
+            needs_no_quorum: false,
             version: some(message.version),
             candidates: candidates.collect(),
         }
@@ -161,6 +174,8 @@ impl From<pb::Answer> for Answer {
             lost_family: some(message.lost_family),
             decided_by: some(message.decided_by),
             last_known: message.last_known,
+            is_failing: message.is_failing,
+            rival_primaries: message.rival_primaries,
         }
     }
 }
@@ -183,6 +198,16 @@ impl From<pb::Candidate> for Candidate {
         let is_up = verdict.as_ref().is_none_or(|verdict| verdict.up);
         let since = verdict.as_ref().and_then(|verdict| verdict.since);
         let since = since.and_then(|time| timestamp_from_wire("since", Some(time)).ok());
+        let is_drained = failover.as_ref().is_some_and(|failover| failover.drained);
+        let is_elected = failover
+            .as_ref()
+            .is_some_and(|failover| failover.mode() == v1::failover::Mode::Elected);
+        // An elected address waits for the end of another primary, and not for a time.
+        let wait = if is_elected {
+            0
+        } else {
+            recovery_wait(falls, is_drained).as_secs()
+        };
         Self {
             id: message.host_id,
             address: message.address,
@@ -204,7 +229,7 @@ impl From<pb::Candidate> for Candidate {
             verdict: check.map(|_| up_or_down(is_up)),
             since: since.map(|time| time.to_string()),
             falls,
-            wait_seconds: (!is_up && is_back).then(|| hold_down(falls).as_secs()),
+            wait_seconds: (!is_up && is_back).then_some(wait),
             reason: verdict.and_then(|verdict| some(verdict.reason)),
             observations: observations.collect(),
         }
@@ -256,6 +281,10 @@ impl Name {
                     && used
                         .iter()
                         .all(|mode| *mode == Some(FailoverMode::Autonomous));
+                list.needs_no_quorum = !used.is_empty()
+                    && used.iter().all(|mode| {
+                        matches!(mode, Some(FailoverMode::Autonomous | FailoverMode::Elected))
+                    });
             }
         }
         names

@@ -361,8 +361,9 @@ impl Report for Hosts {
 
     fn csv(&self) -> Vec<Vec<String>> {
         // One host for each optional field.
-        let optional: [fn(&&Host) -> bool; 6] = [
+        let optional: [fn(&&Host) -> bool; 7] = [
             |host| PolicyColumns::of_host(host) == PolicyColumns::All,
+            |host| PolicyColumns::of_host(host) == PolicyColumns::WithoutSend,
             |host| host.has_lists(),
             |host| host.policy.is_some(),
             |host| host.ttl.is_some(),

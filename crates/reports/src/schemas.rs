@@ -25,12 +25,14 @@ pub struct Policy {
     pub policy_lists: Option<String>,
     /// The HTTP statuses that pass. This field and the next three exist only if the check has one of them.
     pub policy_status: Option<String>,
-    /// The text that the body must have.
+    /// The text that the reply must have.
     pub policy_contains: Option<String>,
     /// The `Host` and the TLS server name.
     pub policy_host: Option<String>,
     /// How long probes must fail.
     pub policy_down_after_ms: Option<u32>,
+    /// The text that a TCP check sends. The field exists only if there is one.
+    pub policy_send: Option<String>,
 }
 
 /// The commit of a change, or the revision on which a dry run is based.

@@ -104,6 +104,29 @@ impl TryFrom<wire::MachinesRequest> for Vec<Machine> {
     }
 }
 
+impl wire::NameMachinesRequest {
+    /// The request for these `machines` of the failover name `name`.
+    pub fn new(name: &Hostname, machines: &[Machine]) -> Self {
+        Self {
+            name: name.to_string(),
+            machines: wire::MachinesRequest::from(machines).machines,
+        }
+    }
+}
+
+impl TryFrom<wire::NameMachinesRequest> for (Hostname, Vec<Machine>) {
+    type Error = InvalidMessage;
+
+    fn try_from(
+        wire::NameMachinesRequest { name, machines }: wire::NameMachinesRequest,
+    ) -> Result<Self, InvalidMessage> {
+        Ok((
+            hostname(&name)?,
+            wire::MachinesRequest { machines }.try_into()?,
+        ))
+    }
+}
+
 /// Limits a list or a stream of changes to those with verdicts or moves.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FailoverFilter {
@@ -184,6 +207,8 @@ impl From<&Selection> for wire::Answer {
                 .map(|own| own.name.to_string())
                 .unwrap_or_default(),
             last_known: false,
+            is_failing: false,
+            rival_primaries: Vec::new(),
         }
     }
 }
@@ -258,13 +283,14 @@ impl From<&Target> for wire::Target {
             site,
             hostname,
         } = target;
-        let [status, contains, host] = probe.option_texts();
+        let [status, contains, host, send] = probe.option_texts();
         Self {
             address: address.to_string(),
             probe: probe.request(),
             status,
             contains,
             host,
+            send,
             site: Site::text_of(site.as_ref()),
             hostname: hostname.as_ref().map_or(String::new(), Hostname::to_string),
         }
@@ -283,10 +309,11 @@ impl TryFrom<wire::Target> for Target {
             status,
             contains,
             host,
+            send,
         }: wire::Target,
     ) -> Result<Self, InvalidMessage> {
-        let probe =
-            Probe::parse(&probe).and_then(|it| it.with_options([&status, &contains, &host]));
+        let probe = Probe::parse(&probe)
+            .and_then(|probe| probe.with_options([&status, &contains, &host, &send]));
         Ok(Self {
             address: ip(&address)?,
             probe: probe.map_err(invalid("probe"))?,

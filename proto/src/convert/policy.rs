@@ -71,7 +71,7 @@ impl TryFrom<v1::Failover> for Failover {
 
 impl From<&Check> for v1::Check {
     fn from(Check { probe, timing }: &Check) -> Self {
-        let [status, contains, host] = probe.option_texts().map(some);
+        let [status, contains, host, send] = probe.option_texts().map(some);
         Self {
             probe: probe.request(),
             interval_ms: timing.interval_ms(),
@@ -79,6 +79,7 @@ impl From<&Check> for v1::Check {
             status,
             contains,
             host,
+            send,
             down_after_ms: Some(timing.down_after_ms()).filter(|it| *it > 0),
         }
     }
@@ -95,6 +96,7 @@ impl TryFrom<v1::Check> for Check {
             status,
             contains,
             host,
+            send,
             down_after_ms,
         }: v1::Check,
     ) -> Result<Self, InvalidMessage> {
@@ -102,7 +104,8 @@ impl TryFrom<v1::Check> for Check {
         let timing = Timing::from_millis(given(interval_ms), given(timeout_ms));
         let down_after = Duration::from_millis(down_after_ms.unwrap_or(0).into());
         let timing = timing.and_then(|timing| timing.with_down_after(down_after));
-        let options = [&status, &contains, &host].map(|it| it.as_deref().unwrap_or_default());
+        let options =
+            [&status, &contains, &host, &send].map(|text| text.as_deref().unwrap_or_default());
         let probe = Probe::parse(&probe).and_then(|probe| probe.with_options(options));
         Ok(Self {
             probe: probe.map_err(invalid("check"))?,
@@ -117,7 +120,7 @@ fn some(text: String) -> Option<String> {
 
 /// The check of a request that keeps the options `kept`, and sets the others.
 pub(super) fn check_keeping(check: &Check, kept: Absent) -> v1::Check {
-    let [status, contains, host] = check.probe.option_texts();
+    let [status, contains, host, _] = check.probe.option_texts();
     let is_set = |option| !kept.includes(option);
     v1::Check {
         status: is_set(Absent::STATUS).then_some(status),

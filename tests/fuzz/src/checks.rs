@@ -14,9 +14,9 @@ pub fn run(bytes: &[u8]) {
     match Probe::stored(text) {
         Ok(probe) => {
             assert_eq!(Probe::stored(&probe.to_string()).as_ref(), Ok(&probe));
-            let [status, contains, host] = probe.option_texts();
+            let [status, contains, host, send] = probe.option_texts();
             let sent = Probe::parse(&probe.request())
-                .and_then(|it| it.with_options([&status, &contains, &host]));
+                .and_then(|probe| probe.with_options([&status, &contains, &host, &send]));
             assert_eq!(sent.as_ref(), Ok(&probe));
             assert!(host.bytes().all(|b| b.is_ascii_graphic()), "{host:?}");
             assert_ne!(probe.port(), 0);

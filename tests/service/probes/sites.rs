@@ -9,7 +9,7 @@ use crate::support::{Cluster, EDITOR, address, all, health_address, reason, text
 use hosts::failover::Mode;
 use proto::cluster::Verdict;
 use proto::failover::failover_service_client::FailoverServiceClient;
-use proto::failover::{DeleteFailoverRequest, ExplainRequest};
+use proto::failover::{DeleteFailoverRequest, ExplainRequest, ShowFailoverRequest};
 use proto::history::ListChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::v1;
@@ -95,7 +95,17 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
         .unwrap()
         .1;
     let own = ", and has moved 1 name; db.lan in paris has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: refused from paris)";
-    assert!(sentence.ends_with(own), "{sentence}");
+    // The name that stays is down, too, once its probes have failed for some seconds.
+    let frozen = "; mail.lan in paris has no healthy answer: it stays on 10.0.0.7, which is down for all nodes that answer";
+    assert!(sentence.replace(frozen, "").ends_with(own), "{sentence}");
+    until(async || cluster.status(3).await.explanation.contains(frozen)).await;
+    let request = ShowFailoverRequest {
+        name: "mail.lan".into(),
+        consistency: v1::Consistency::Local.into(),
+    };
+    let mut client = FailoverServiceClient::new(cluster.channel(3, EDITOR));
+    let mut shown = client.show_failover(request).await.unwrap().into_inner();
+    assert!(shown.names.remove(0).answer.unwrap().is_failing);
     let expected = "decided by n3 alone: the preferred address is down";
     assert_eq!(
         show(&cluster, 3)
@@ -160,7 +170,7 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_list_does_not_end_before_the_leader_has_the_verdicts_of_its_site() {
+async fn a_list_ends_with_the_verdicts_of_a_site_that_only_a_follower_reaches() {
     let mut planned = Cluster::planned(3).keeping_leader();
     planned.remove_timeouts(2);
     planned.remove_timeouts(3);
@@ -175,7 +185,7 @@ async fn a_list_does_not_end_before_the_leader_has_the_verdicts_of_its_site() {
     .await
     .unwrap();
     until_seen_up(&cluster, 3).await;
-    // As just after a repair: node 2 hears Paris, and the leader does not.
+    // Node 2 hears Paris, and the leader does not.
     cluster.network.reject(&address(1), &address(3), true);
     services.stop(PRIMARY);
     until(async || opinions(&cluster, 2, PRIMARY).await == "n3: down refused").await;
@@ -184,11 +194,8 @@ async fn a_list_does_not_end_before_the_leader_has_the_verdicts_of_its_site() {
         name: DB.into(),
         site: String::new(),
     };
-    let refused = client.delete_failover(delete.clone()).await.unwrap_err();
-    assert_eq!(reason(&refused), "SITE_SILENT");
-    assert!(refused.message().contains("its verdicts"), "{refused}");
-    cluster.network.reject(&address(1), &address(3), false);
     until(async || client.delete_failover(delete.clone()).await.is_ok()).await;
+    cluster.network.reject(&address(1), &address(3), false);
     until_answer(&cluster, &[3], STANDBY).await;
     cluster.end().await;
 }

@@ -31,6 +31,8 @@ struct State {
     failures: BTreeMap<IpAddr, (Failure, u64)>,
     /// Nodes without a route to any service.
     remote: BTreeSet<Site>,
+    /// The addresses that a cut link hides from a node.
+    hidden: BTreeSet<(Site, IpAddr)>,
     /// By node and address, for the present process of the node.
     reached: BTreeMap<(Site, IpAddr), Reached>,
 }
@@ -55,6 +57,16 @@ impl Services {
 
     pub(crate) fn heal(&self) {
         self.state().failures.clear();
+    }
+
+    /// Makes `address` silent for `node`, whatever its service does.
+    pub(crate) fn hide(&self, node: Site, address: IpAddr) {
+        self.state().hidden.insert((node, address));
+    }
+
+    /// Ends all of [`Self::hide`].
+    pub(crate) fn reveal(&self) {
+        self.state().hidden.clear();
     }
 
     /// Removes the route from `node` to all services.
@@ -95,7 +107,9 @@ impl State {
     fn probe(&mut self, node: Site, address: IpAddr) -> Option<Failure> {
         let now = clock::now();
         let failure = match self.failures.get(&address) {
-            _ if self.remote.contains(&node) => Some(Failure::Silent),
+            _ if self.remote.contains(&node) || self.hidden.contains(&(node, address)) => {
+                Some(Failure::Silent)
+            }
             Some((Failure::HiddenFrom(other), _)) if *other != node => None,
             Some((Failure::OnlyFor(other), _)) if *other == node => None,
             Some((failure, until)) if now < *until => Some(*failure),

@@ -25,7 +25,7 @@ pub(crate) enum Failover {
         #[command(flatten)]
         read: Read,
     },
-    /// Take addresses out of all their names, for maintenance
+    /// Take addresses out of their names, for maintenance
     #[command(after_help = DRAIN_HELP)]
     Drain(OfMachines),
     /// Use drained addresses again
@@ -74,7 +74,10 @@ pub(crate) struct Set {
     /// The HTTP statuses that pass, as in 200-299,401 [default: 200-399]
     #[arg(long, value_name = "CODES", requires = "check", value_parser = NonEmptyStringValueParser::new())]
     status: Option<String>,
-    /// A text that the first 16 KiB of the body must have
+    /// A text that a TCP check sends, as in 'INFO replication\r\n'; it is no secret
+    #[arg(long, value_name = "TEXT", requires = "contains", value_parser = NonEmptyStringValueParser::new())]
+    send: Option<String>,
+    /// A text that the first 16 KiB of the body, or of the TCP reply, must have
     #[arg(long, value_name = "TEXT", requires = "check", value_parser = NonEmptyStringValueParser::new())]
     contains: Option<String>,
     /// The Host and the TLS server name of the request [default: the name]
@@ -86,7 +89,7 @@ pub(crate) struct Set {
     /// No automatic failback; see `failover return`
     #[arg(long, conflicts_with = "elected")]
     stay: bool,
-    /// Only the elected instance passes the check; failing replicas are no alarm
+    /// Only the elected instance passes the check; the name follows it, also without quorum
     #[arg(long, requires = "check")]
     elected: bool,
     /// A node without quorum decides alone; only if all addresses may serve at once
@@ -121,6 +124,7 @@ impl Set {
             interval,
             probe_timeout,
             status,
+            send,
             contains,
             host,
             down_after,
@@ -136,7 +140,8 @@ impl Set {
         } = self;
         let timing = Timing::new(*interval, *probe_timeout)?;
         let timing = timing.with_down_after(down_after.unwrap_or_default())?;
-        let options = [status, contains, host].map(|it| it.as_deref().unwrap_or_default());
+        let options =
+            [status, contains, host, send].map(|text| text.as_deref().unwrap_or_default());
         let probe = check.as_ref().map(|probe| probe.with_options(options));
         let check = probe.transpose()?.map(|probe| Check { probe, timing });
         let mode = match (stay, elected, autonomous) {
@@ -155,6 +160,9 @@ pub(crate) struct OfMachines {
     /// IPv4 or IPv6 addresses; a host name stands for all its addresses
     #[arg(required = true, value_name = "IP|NAME")]
     pub(crate) machines: Vec<Machine>,
+    /// Only this failover name [default: all names of the addresses]
+    #[arg(long)]
+    pub(crate) name: Option<Hostname>,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -219,6 +227,10 @@ That includes a redirect before a dead service, so prefer --status 200. --down-a
 in place during a short restart. Certificates are not verified. A node probes only private
 addresses, or those of `allow` in the [checks] table of its configuration.
 
+With --contains, a TCP check reads the reply to --send, and can so ask a database for its role.
+--send has up to 128 bytes, with the escapes \\r, \\n, \\t, \\\\ and \\xHH. Every reader of the names can
+see it, so it must have no password.
+
 There is no fencing, also with --stay and --elected: after a power cut or a cut link, a site can
 answer with the former primary until its node has caught up.
 
@@ -226,6 +238,8 @@ Examples:
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
   router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --status 200
   router-hosts failover set pg.lan --to 10.0.0.31 --to 10.0.0.32 --check http:8008/primary --elected
+  router-hosts failover set redis.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:6379 --elected \\
+      --send 'INFO replication\\r\\n' --contains role:master
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --down-after 5s
   router-hosts failover set app.lan --to 10.0.0.41 --to 10.0.0.42 --check tcp:443 --autonomous";
 
@@ -240,9 +254,11 @@ Examples:
 const DRAIN_HELP: &str = "\
 All names of the addresses move in one change. The command fails if a name would lose its last
 healthy address. Open connections stay. Give the IPv4 and the IPv6 address of a machine, or its name.
+With --name, only that failover name leaves them, as for the deployment of one service.
 
-Example:
-  router-hosts failover drain 10.0.0.31 --wait";
+Examples:
+  router-hosts failover drain 10.0.0.31 --wait
+  router-hosts failover drain 10.0.0.31 --name db.lan --wait";
 
 const RETURN_HELP: &str = "\
 The command fails while the preferred address counts as down, and names the remaining wait.
@@ -344,6 +360,15 @@ mod tests {
             (
                 "--to 10.0.0.7 --check http:80 --host a.lan:80",
                 "without a port",
+            ),
+            ("--to 10.0.0.7 --check tcp:80 --send a", "--contains"),
+            (
+                "--to 10.0.0.7 --check http:80 --send a --contains b",
+                "tcp:PORT",
+            ),
+            (
+                r"--to 10.0.0.7 --check tcp:80 --send \q --contains b",
+                "escapes",
             ),
             ("--to 10.0.0.7:5432", pool),
             ("--to db1.lan", pool),

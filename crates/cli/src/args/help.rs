@@ -71,6 +71,7 @@ const RARE: &[&str] = &[
     "request-since",
     "require-all",
     "require-faults",
+    "send",
     "sites",
     "stale",
     "system-dns",

@@ -44,12 +44,16 @@ pub(super) async fn run(
             expected = set.if_version.map(ExpectedList::Version);
             (FailoverCommand::Set(command), set.change)
         }
-        Failover::Drain(OfMachines { machines, change }) => {
-            (FailoverCommand::drain(machines), change)
-        }
-        Failover::Resume(OfMachines { machines, change }) => {
-            (FailoverCommand::resume(machines), change)
-        }
+        Failover::Drain(OfMachines {
+            machines,
+            name,
+            change,
+        }) => (FailoverCommand::drain(machines).limited_to(name), change),
+        Failover::Resume(OfMachines {
+            machines,
+            name,
+            change,
+        }) => (FailoverCommand::resume(machines).limited_to(name), change),
         Failover::Return { name, site, change } => match site {
             Some(ListSite(site)) => (FailoverCommand::ReturnList { name, site }, change),
             None => (FailoverCommand::Return { name }, change),

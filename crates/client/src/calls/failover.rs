@@ -2,7 +2,7 @@
 
 use super::Failover;
 use crate::{CHANGE, Client, Committed, READ, Request, RequestKey};
-use hosts::failover::{ExpectedList, FailoverCommand, Machine, SetFailover, Site};
+use hosts::failover::{ExpectedList, FailoverCommand, Machine, Mode, SetFailover, Site};
 use hosts::{Hostname, RecordName, Revision};
 use proto::Reason;
 use proto::cluster::CompareRequest;
@@ -10,11 +10,15 @@ use proto::convert::Consistency;
 use proto::failover::{self as pb, change_failover_if_request::Change};
 use reports::failover::{Effect, Explanation, FailoverChanged, FailoverPreview, Names, Probed};
 use reports::failure::Failure;
+use std::time::Duration;
 use tokio::time::{Instant, sleep};
+
+/// How long a resume waits for the verdict on an address that passes its check.
+const VERDICT_TIME: Duration = Duration::from_secs(2);
 
 impl Client {
     /// Changes failover names, and returns their new answers. If the request waits for the publication of a name with
-    /// a check, it also waits for the first probes. With `expected`, a set or a deletion needs its list in that state.
+    /// a check, or if the name is elected, it also waits for the first probes. With `expected`, a set or a deletion needs its list in that state.
     pub async fn change_failover(
         &mut self,
         command: FailoverCommand,
@@ -28,15 +32,21 @@ impl Client {
             .finish(&request, Some(Revision::new(answer.revision)))
             .await?;
         let mut effect = Effect::from(answer);
+        let mut moved = None;
         if let FailoverCommand::Set(set) = &command
             && set.check().is_some()
         {
-            let began = done.report.published.is_some().then(Instant::now);
-            // The report has the new answer, so the nodes must have it, too.
-            if let Some(moved) = self.first_probes(&mut effect, set, began).await {
-                let waited = self.wait_for(moved, done.report.published.is_some()).await;
-                done.waited = done.waited.and(waited.map(drop));
-            }
+            let waits = done.report.published.is_some() || set.mode() == Mode::Elected;
+            moved = self
+                .first_probes(&mut effect, set, waits.then(Instant::now))
+                .await;
+        } else if command.is_resume() {
+            moved = self.verdicts_after_resume(&mut effect).await;
+        }
+        // The report has the new answer, so the nodes must have it, too.
+        if let Some(moved) = moved {
+            let waited = self.wait_for(moved, done.report.published.is_some()).await;
+            done.waited = done.waited.and(waited.map(drop));
         }
         done.warnings.extend_from_slice(&effect.warnings);
         Ok(done.map(|done| FailoverChanged {
@@ -62,6 +72,24 @@ impl Client {
                 Probed::Moved(revision) => return Some(revision),
             }
         }
+    }
+
+    /// Waits until the resumed addresses of `effect` that pass their checks are up. Returns the revision at which they have
+    /// moved a name.
+    async fn verdicts_after_resume(&mut self, effect: &mut Effect) -> Option<Revision> {
+        let end = Instant::now() + VERDICT_TIME;
+        let mut moved = None;
+        while effect.awaits_return() && Instant::now() < end {
+            sleep(Names::PAUSE).await;
+            // Without an answer, the report keeps the state of the change, which says that the address waits.
+            let Ok(shown) = self.show_failover(None, Consistency::Linearizable).await else {
+                break;
+            };
+            if let Probed::Moved(revision) = effect.update_names(shown) {
+                moved = Some(revision);
+            }
+        }
+        moved
     }
 
     async fn send_failover(
@@ -108,6 +136,14 @@ impl Client {
             FailoverCommand::ResumeAll { machines } => {
                 let message = pb::MachinesRequest::from(&machines[..]);
                 self.change(what, key, CHANGE, message, Failover::resume_machines)
+            }
+            FailoverCommand::DrainName { name, machines } => {
+                let message = pb::NameMachinesRequest::new(name, machines);
+                self.change(what, key, CHANGE, message, Failover::drain_name)
+            }
+            FailoverCommand::ResumeName { name, machines } => {
+                let message = pb::NameMachinesRequest::new(name, machines);
+                self.change(what, key, CHANGE, message, Failover::resume_name)
             }
             FailoverCommand::Return { name } => {
                 let name = name.to_string();
@@ -203,6 +239,12 @@ fn operation(command: &FailoverCommand) -> String {
         FailoverCommand::Resume { address } => format!("resume {address}"),
         FailoverCommand::DrainAll { machines } => format!("drain {}", Machine::listed(machines)),
         FailoverCommand::ResumeAll { machines } => format!("resume {}", Machine::listed(machines)),
+        FailoverCommand::DrainName { name, machines } => {
+            format!("drain {} for {name}", Machine::listed(machines))
+        }
+        FailoverCommand::ResumeName { name, machines } => {
+            format!("resume {} for {name}", Machine::listed(machines))
+        }
         FailoverCommand::Return { name } | FailoverCommand::ReturnList { name, .. } => {
             format!("return {name}")
         }

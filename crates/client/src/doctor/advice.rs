@@ -9,7 +9,7 @@ use hosts::shell::{Shell, Task};
 use hosts::trust::RouterKind;
 use reports::doctor::{Advice, Cost, Level, Outcome, Part};
 use reports::router::setup::give_virtual_address;
-use reports::status::{ListedProblem, Status};
+use reports::status::{ListedProblem, Status, Verdict};
 
 pub(super) fn all(
     status: &Status,
@@ -202,7 +202,7 @@ fn unpinned_upstream(status: &Status, machines: &[Machine<'_>]) -> Option<Advice
     Some(advice(Level::Risk, text, &command, &on))
 }
 
-/// A cluster that is too small for a spare vote. In a larger one, a problem says why a vote is missing.
+/// A cluster that is too small for a spare vote, or has too few places. In a larger one, a problem says why a vote is missing.
 fn vote(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Advice> {
     match (&status.nodes[..], &status.third_vote) {
         ([only], _) => {
@@ -211,8 +211,37 @@ fn vote(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Adv
         }
         // A tiebreaker must wait for the absent node.
         ([_, _], None) if status.alone.is_none() => tiebreaker(machines, failures),
+        ([_, _, _, ..], _) => third_place(status, machines, failures),
         _ => Vec::new(),
     }
+}
+
+/// The steps to a witness, if the nodes are at two sites. The cluster spreads its votes by itself, but one site keeps the quorum.
+fn third_place(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Advice> {
+    let places = hosts::sort::set(machines.iter().map(|machine| machine.site));
+    let has_all_votes = status.votes.is_some_and(|votes| votes.present == votes.all);
+    let needed = failures
+        .iter()
+        .find(|cost| cost.part == Part::Site && cost.changes == Outcome::Ends);
+    let Some(site) = needed else {
+        return Vec::new();
+    };
+    if places.len() != 2 || !has_all_votes || status.verdict != Verdict::Healthy {
+        return Vec::new();
+    }
+    let text = format!(
+        "Changes end if the site {} fails. With a witness at a third place, either site may fail. Invite one",
+        site.name
+    );
+    let step = |text: &str, command: &str| advice(Level::Suggestion, text, command, &[]);
+    vec![
+        step(&text, "router-hosts invite"),
+        step(
+            "Then join on that machine, as root",
+            "router-hosts join INVITATION --witness",
+        )
+        .into_next_step(),
+    ]
 }
 
 /// The steps with which two nodes need no confirmation, if failover names would wait for one.

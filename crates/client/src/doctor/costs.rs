@@ -5,6 +5,7 @@
 use super::dhcp_servers::DhcpServers;
 use super::router_loss;
 use diagnosis::dns::{Evidence, Judgement, Kind, Machine, Service, UpstreamLoss};
+use diagnosis::quorum::can_elect;
 use hosts::sort;
 use reports::doctor::{Cost, DnsOutcome, Outcome, Part};
 use reports::failover::Name;
@@ -134,6 +135,9 @@ fn changes(status: &Status, machines: &[Machine<'_>], lost: Lost<'_>) -> Outcome
         .or(status.alone.as_ref().map(|alone| &alone.node));
     let continues = match (status.verdict, holder, status.spare_voters) {
         (Verdict::NoQuorum, ..) => false,
+        (_, None, _) if let Some(continues) = continues_beside_cuts(status, machines, lost) => {
+            continues
+        }
         (Verdict::Unknown, ..) | (_, None, None) => return Outcome::Unknown,
         (_, Some(holder), _) => voters.all(|node| node.name != *holder),
         (_, None, Some(spare)) => voters.count() <= spare as usize,
@@ -142,6 +146,35 @@ fn changes(status: &Status, machines: &[Machine<'_>], lost: Lost<'_>) -> Outcome
         true => Outcome::Continues,
         false => Outcome::Ends,
     }
+}
+
+/// Whether the remaining voters can elect a leader, if links are cut. Which voter fails matters then, and not only how many.
+fn continues_beside_cuts(
+    status: &Status,
+    machines: &[Machine<'_>],
+    lost: Lost<'_>,
+) -> Option<bool> {
+    if machines
+        .iter()
+        .all(|machine| machine.node.cut_from.is_empty())
+    {
+        return None;
+    }
+    let needed = usize::try_from(status.votes?.needed).ok()?;
+    let votes = |machine: &&Machine<'_>| {
+        let mut nodes = status.nodes.iter();
+        nodes.any(|node| {
+            node.id == machine.node.id && node.has_vote && node.reachable && node.problem.is_none()
+        })
+    };
+    let left = machines
+        .iter()
+        .filter(votes)
+        .filter(|machine| !lost(machine));
+    Some(can_elect(
+        &Vec::from_iter(left.map(|machine| machine.node)),
+        needed,
+    ))
 }
 
 /// Whether exactly one node of a pair is `left`, and has all changes.
@@ -153,20 +186,20 @@ fn can_continue(status: &Status, left: &[&Machine<'_>]) -> bool {
     status.alone.is_none() && left.iter().any(is_survivor)
 }
 
-/// Without a majority, only autonomous names move. The list of a site matters only while the site has a node. A move may
+/// Without a majority, only autonomous and elected names move. The list of a site matters only while the site has a node. A move may
 /// not reach the devices that ask a machine with an outdated hosts file.
 fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<Outcome> {
     let is_checked = |name: &&Name| name.candidates.iter().any(|it| it.check.is_some());
     let mut checked = names.iter().filter(is_checked).peekable();
     checked.peek()?;
     let has_site = |site: &String| left.iter().any(|it| it.site == Some(site));
-    let (autonomous, shared): (Vec<&Name>, Vec<_>) = checked
+    let (alone, shared): (Vec<&Name>, Vec<_>) = checked
         .filter(|name| name.site.as_ref().is_none_or(has_site))
-        .partition(|name| name.autonomous);
+        .partition(|name| name.needs_no_quorum);
     let decided = match changes {
-        _ if left.is_empty() || (autonomous.is_empty() && shared.is_empty()) => Outcome::Ends,
+        _ if left.is_empty() || (alone.is_empty() && shared.is_empty()) => Outcome::Ends,
         _ if shared.is_empty() => Outcome::Continues,
-        Outcome::Ends if !autonomous.is_empty() => Outcome::Partly,
+        Outcome::Ends if !alone.is_empty() => Outcome::Partly,
         changes => changes,
     };
 
@@ -174,7 +207,7 @@ fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<O
         let mut outdated = left.iter().filter(|machine| machine.is_outdated);
         outdated.any(|machine| name.site.is_none() || name.site.as_deref() == machine.site)
     };
-    if decided != Outcome::Ends && autonomous.iter().chain(&shared).any(may_miss_move) {
+    if decided != Outcome::Ends && alone.iter().chain(&shared).any(may_miss_move) {
         return Some(Outcome::Unknown);
     }
     Some(decided)

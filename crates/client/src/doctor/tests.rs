@@ -2,6 +2,7 @@ mod announced;
 mod consistency;
 mod dhcp_servers;
 mod dns;
+mod links;
 mod pair;
 mod router_loss;
 mod site;
@@ -143,7 +144,7 @@ fn name(site: &str, mode: &'static str) -> Name {
     });
     name.candidates[0].check = Some("tcp:443".into());
     name.candidates[0].mode = Some(mode.into());
-    name.autonomous = mode == "autonomous";
+    name.needs_no_quorum = ["autonomous", "elected"].contains(&mode);
     name
 }
 
@@ -458,7 +459,7 @@ fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
     assert_eq!(without_berlin(&names), Some(Outcome::Partly));
     assert_eq!(without_berlin(&names[2..]), Some(Outcome::Ends));
     // As with a plain host beside the list.
-    names[1].autonomous = false;
+    names[1].needs_no_quorum = false;
     assert_eq!(without_berlin(&names[..2]), Some(Outcome::Ends));
 
     let one_lan = doctor(&status(1, nodes(Some(State::Standby)), None));

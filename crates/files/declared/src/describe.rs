@@ -68,7 +68,7 @@ pub(crate) fn list_fields(failover: &Failover) -> Fields {
                 fields.push((key, humantime::format_duration(time).to_string()));
             }
         }
-        for (key, text) in ["status", "contains", "host"]
+        for (key, text) in ["status", "contains", "host", "send"]
             .into_iter()
             .zip(check.probe.option_texts())
         {

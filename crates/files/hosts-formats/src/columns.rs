@@ -149,7 +149,7 @@ impl Present {
                 Column::Policy(PolicyColumn::Contains) => Absent::CONTAINS,
                 Column::Policy(PolicyColumn::Host) => Absent::HOST_NAME,
                 Column::Policy(PolicyColumn::DownAfter) => Absent::DOWN_AFTER,
-                Column::Policy(PolicyColumn::Site | PolicyColumn::Lists)
+                Column::Policy(PolicyColumn::Site | PolicyColumn::Lists | PolicyColumn::Send)
                 | Column::Id
                 | Column::Address
                 | Column::Ipv6
@@ -295,6 +295,7 @@ const NAMES: &[(&str, Column)] = &[
     ("policycontains", Column::Policy(PolicyColumn::Contains)),
     ("policyhost", Column::Policy(PolicyColumn::Host)),
     ("policydownafterms", Column::Policy(PolicyColumn::DownAfter)),
+    ("policysend", Column::Policy(PolicyColumn::Send)),
     ("ttl", Column::Ttl),
     ("expiresat", Column::Expires),
     ("version", Column::Version),

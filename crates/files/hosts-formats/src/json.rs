@@ -136,7 +136,7 @@ fn append(out: &mut Vec<u8>, record: &impl Serialize) {
 
 /// Appends a host with every key, so that an exact import also clears the fields that the host lacks.
 pub(super) fn write_complete(out: &mut Vec<u8>, host: &Host) {
-    write(out, host, PolicyColumns::All);
+    write(out, host, PolicyColumns::WithoutSend);
     out.pop();
     if host.ttl.is_none() {
         out.extend_from_slice(br#","ttl":null"#);

@@ -29,11 +29,12 @@ pub(super) enum PolicyColumn {
     Contains,
     Host,
     DownAfter,
+    Send,
 }
 
 impl PolicyColumn {
     /// In the order of [`PolicyRecord`].
-    pub(super) const ALL: [Self; 12] = [
+    pub(super) const ALL: [Self; 13] = [
         Self::Site,
         Self::Priority,
         Self::Check,
@@ -46,6 +47,7 @@ impl PolicyColumn {
         Self::Contains,
         Self::Host,
         Self::DownAfter,
+        Self::Send,
     ];
 
     pub(super) const fn name(self) -> &'static str {
@@ -62,6 +64,7 @@ impl PolicyColumn {
             Self::Contains => "policy_contains",
             Self::Host => "policy_host",
             Self::DownAfter => "policy_down_after_ms",
+            Self::Send => "policy_send",
         }
     }
 }
@@ -134,6 +137,7 @@ impl<'a> PolicyFields<'a> {
             PolicyColumn::Status,
             PolicyColumn::Contains,
             PolicyColumn::Host,
+            PolicyColumn::Send,
         ];
         let options = options.map(|column| self.text(column).unwrap_or_default());
         match self.read(PolicyColumn::Check, Probe::parse)? {
@@ -143,7 +147,7 @@ impl<'a> PolicyFields<'a> {
                 let probe = probe.with_options(options)?;
                 Ok(Some(Check { probe, timing }))
             }
-            None if interval.or(timeout).or(down_after).is_some() || options != [""; 3] => {
+            None if interval.or(timeout).or(down_after).is_some() || options != [""; 4] => {
                 Err(missing(PolicyColumn::Check))
             }
             None => Ok(None),
@@ -222,12 +226,15 @@ pub struct PolicyRecord {
 pub struct OptionsRecord {
     /// The statuses that pass.
     pub policy_status: Option<String>,
-    /// The text that the body must have.
+    /// The text that the reply must have.
     pub policy_contains: Option<String>,
     /// The name in the request.
     pub policy_host: Option<String>,
     /// The time for which probes must fail.
     pub policy_down_after_ms: Option<u32>,
+    /// The text that a TCP check sends; `None` leaves out the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy_send: Option<String>,
 }
 
 /// The policy columns of a file. Each set has the columns of the sets before it.
@@ -240,6 +247,8 @@ pub enum PolicyColumns {
     WithoutLists,
     /// No check has options.
     WithoutOptions,
+    /// No check sends a text.
+    WithoutSend,
     /// All.
     All,
 }
@@ -252,9 +261,11 @@ impl PolicyColumns {
 
     /// The columns that a host needs.
     pub fn of_host(host: &Host) -> Self {
+        let options = host.check().and_then(|check| check.probe.options());
         match &host.policy {
             None => Self::None,
-            Some(_) if host.check().is_some_and(Check::has_options) => Self::All,
+            Some(_) if options.is_some_and(|options| !options.send().is_empty()) => Self::All,
+            Some(_) if host.check().is_some_and(Check::has_options) => Self::WithoutSend,
             Some(_) if host.has_lists() => Self::WithoutOptions,
             Some(_) => Self::WithoutLists,
         }
@@ -266,6 +277,7 @@ impl PolicyColumns {
             Self::None => false,
             Self::WithoutLists => *it < PolicyColumn::Lists,
             Self::WithoutOptions => *it <= PolicyColumn::Lists,
+            Self::WithoutSend => *it < PolicyColumn::Send,
             Self::All => true,
         };
         PolicyColumn::ALL
@@ -280,7 +292,13 @@ impl PolicyColumns {
         record.policy_lists = record
             .policy_lists
             .or((self > Self::WithoutLists).then(String::new));
-        record.options = (record.options).or((self == Self::All).then(OptionsRecord::default));
+        record.options =
+            (record.options).or((self >= Self::WithoutSend).then(OptionsRecord::default));
+        if let Some(options) = &mut record.options
+            && self == Self::All
+        {
+            options.policy_send.get_or_insert_default();
+        }
         Some(record)
     }
 }
@@ -289,7 +307,8 @@ impl PolicyRecord {
     /// The columns that its keys need.
     pub const fn columns(&self) -> PolicyColumns {
         match (&self.options, &self.policy_lists) {
-            (Some(_), _) => PolicyColumns::All,
+            (Some(options), _) if options.policy_send.is_some() => PolicyColumns::All,
+            (Some(_), _) => PolicyColumns::WithoutSend,
             (_, Some(_)) => PolicyColumns::WithoutOptions,
             _ => PolicyColumns::WithoutLists,
         }
@@ -315,12 +334,14 @@ impl PolicyRecord {
         let escaped =
             |it: &Option<String>| super::csv::escape_formula(text(it.as_ref()).into()).into_owned();
         let options = options.as_ref().map(|it| {
-            [
+            let always = [
                 text(it.policy_status.as_ref()),
                 escaped(&it.policy_contains),
                 text(it.policy_host.as_ref()),
                 text(it.policy_down_after_ms),
-            ]
+            ];
+            let send = it.policy_send.is_some().then(|| escaped(&it.policy_send));
+            always.into_iter().chain(send)
         });
         let texts = [
             text(policy_site.as_ref()),
@@ -356,11 +377,13 @@ impl From<&Host> for PolicyRecord {
             }),
             options: check.filter(|it| it.has_options()).map(|check| {
                 let texts = check.probe.option_texts();
-                let [status, contains, host] = texts.map(|it| Some(it).filter(|it| !it.is_empty()));
+                let [status, contains, host, send] =
+                    texts.map(|text| (!text.is_empty()).then_some(text));
                 OptionsRecord {
                     policy_status: status,
                     policy_contains: contains,
                     policy_host: host,
+                    policy_send: send,
                     policy_down_after_ms: Some(check.timing.down_after_ms()).filter(|it| *it > 0),
                 }
             }),

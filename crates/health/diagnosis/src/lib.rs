@@ -7,6 +7,7 @@
 pub mod dhcp;
 pub mod dns;
 pub mod following;
+pub mod quorum;
 pub mod version;
 pub mod wire;
 

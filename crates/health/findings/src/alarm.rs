@@ -79,6 +79,10 @@ pub enum AlarmKind {
     KeyRefused,
     /// A disk is full, or nearly so.
     DiskFull,
+    /// Running nodes do not reach each other.
+    LinkCut,
+    /// More than one server passes the check of an elected name.
+    TwoPrimaries,
 }
 
 impl AlarmKind {
@@ -108,6 +112,8 @@ impl AlarmKind {
             Self::ClientCertificate => "CLIENT_CERTIFICATE",
             Self::KeyRefused => "KEY_REFUSED",
             Self::DiskFull => "DISK_FULL",
+            Self::LinkCut => "LINK_CUT",
+            Self::TwoPrimaries => "TWO_PRIMARIES",
         }
     }
 
@@ -138,6 +144,8 @@ impl AlarmKind {
             ClientCertificate,
             KeyRefused,
             DiskFull,
+            LinkCut,
+            TwoPrimaries,
         ];
         all.into_iter().find(|kind| kind.as_str() == text)
     }

@@ -67,6 +67,9 @@ codes! {
         NotFollowing "NOT_FOLLOWING" Other
             "The node that you have asked knows no leader yet."
             "Changes through this node wait for some seconds."
+        LinkCut "LINK_CUT" Majority
+            "Two sites, or two nodes, do not reach each other, while another node reaches both."
+            "Devices may not reach the servers on the other side, and fewer nodes may fail before changes stop."
         CutOff "CUT_OFF" Other
             "The leader cannot reach a node that other nodes reach."
             "Devices that ask this machine get the old names."
@@ -524,14 +527,17 @@ codes! {
     }
     "Failover names" {
         DecidesAlone "DECIDES_ALONE" Majority
-            "A node without quorum moves autonomous names by its own probes."
+            "A node without quorum moves autonomous and elected names by its own probes."
             "Devices at this site may get other addresses than those at other sites."
         AnswerFails "ANSWER_FAILS" Other
             "All nodes of a site find an address down that they answer, while the majority finds it up."
             "Devices at this site get an address that they cannot reach."
         NameDown "NAME_DOWN" Other
-            "A failover name has no healthy address, or none of one family."
+            "A failover name has no healthy address, or none of one family. Without quorum, it is enough that all nodes that answer find its answer down."
             "Devices get no address of a service that works."
+        TwoPrimaries "TWO_PRIMARIES" Majority
+            "More than one server passes the check of a name with `--elected`. The name keeps its answer."
+            "Devices may get a replica, or a former primary whose writes will be lost."
         NameMoved "NAME_MOVED" Other
             "A failover name is not on its first choice. A drain does not count, nor does a name with `--elected`."
             "Devices get the address of a standby."

@@ -9,6 +9,7 @@ pub mod failover;
 pub mod files;
 pub mod following;
 pub mod lan;
+pub mod links;
 pub mod machine;
 pub mod members;
 pub mod outage;
@@ -52,6 +53,7 @@ macro_rules! topics {
 
 topics! {
     Member members::MemberFault,
+    Link links::LinkCut,
     Pair pair::Alone,
     ThirdVote third_vote::VoteFault,
     File files::FileFault,

@@ -51,6 +51,8 @@ subject_kinds! {
     Name = "name",
     /// A site.
     Site = "site",
+    /// The link between two sites or nodes: `berlin and paris`.
+    Link = "link",
     /// A router without a node.
     Router = "router",
     /// A destination of alarms.

@@ -2,6 +2,7 @@
 
 use crate::alarms::Seen;
 use crate::client_certificates::ClientCertificates;
+use crate::cluster_status::failover::Opinions;
 use crate::cluster_view::ClusterView;
 use crate::key_refusals::KeyRefusals;
 use crate::resolver::ResolverState;
@@ -49,8 +50,8 @@ pub struct StatusBoard {
     pub alarm_hooks: watch::Receiver<Vec<HookReport>>,
     /// The part that decides alone: the verdicts of this node while it has no majority.
     pub own_verdicts: watch::Receiver<Own>,
-    /// Probes: the targets that fail for this node.
-    pub failing_targets: watch::Receiver<Vec<Target>>,
+    /// Probes: the opinions of this node.
+    pub opinions: watch::Receiver<Opinions>,
     /// Judge, and the part that decides alone: when the targets that work again get the verdict "up".
     pub recoveries: watch::Receiver<Vec<(Target, Instant)>>,
     /// Peer monitor: the other nodes at the last poll, for reports that must cause no calls.

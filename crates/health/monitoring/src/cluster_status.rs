@@ -31,6 +31,7 @@ pub mod machines;
 pub(crate) mod overview;
 mod own;
 mod published;
+mod relayed;
 mod sinks;
 pub(crate) mod third_vote;
 mod votes;
@@ -117,6 +118,7 @@ impl StatusCollector {
             }
             nodes.push(node);
         }
+        self.add_relayed(&mut nodes).await;
         hosts::sort::by_key(&mut nodes, |node| node.id);
         let mut survey = self.survey(nodes);
         survey.confirmed = confirmed;
@@ -146,7 +148,12 @@ impl StatusCollector {
     /// Adds what only this node knows to the states of all `nodes`. No leader is confirmed yet.
     pub(crate) fn survey(&self, mut nodes: Vec<NodeStatus>) -> Survey {
         // The leader has not answered this time, so this node need not wait for further failures.
-        let is_silent = |id: &u64| nodes.iter().any(|it| it.id == *id && !it.reachable);
+        let is_silent = |id: &u64| {
+            nodes.iter().any(|node| {
+                (node.id == *id && !node.reachable)
+                    || (node.id == self.handles.id && node.cut_from.contains(id))
+            })
+        };
         let leader = known_leader(&self.handles.raft).filter(is_silent);
         let leader = leader.filter(|id| self.handles.peers.only_hears(*id));
         if let Some(own) = nodes.iter_mut().find(|it| it.id == self.handles.id) {

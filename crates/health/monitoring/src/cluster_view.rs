@@ -5,14 +5,14 @@
 use crate::cluster_status::third_vote::combined;
 use crate::cluster_status::{StatusCollector, overview};
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
-use crate::problems::{is_blocked, low_space};
+use crate::problems::{Exported, is_blocked, low_space};
 use cluster::raft::known_leader;
 use findings::faults::machine::LowSpace;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
 use raft_store::raft::Member;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 /// The other nodes, as the polls of the peer monitor have found them. Empty before the first poll.
@@ -24,6 +24,10 @@ pub struct ClusterView {
     pub states_differ: bool,
     /// The members that do not answer.
     pub unreachable: UnreachablePeers,
+    /// The statuses of those of them that another node has relayed.
+    pub(crate) relayed: Vec<NodeStatus>,
+    /// The problems of the status, for the metrics.
+    pub(crate) problems: BTreeSet<Exported>,
     /// The nodes with an outdated hosts file, including this node.
     pub(crate) stale_files: StaleFiles,
 }
@@ -106,7 +110,7 @@ impl StatusCollector {
         let view = self.board.view.borrow();
         let others = view.others.values().filter(|node| node.is_up);
         let nodes = others.filter_map(|node| node.status.clone()).chain([own]);
-        let nodes: Vec<_> = nodes.collect();
+        let nodes: Vec<_> = nodes.chain(view.relayed.iter().cloned()).collect();
         overview::spare_voters(&nodes, &voters, combined(&nodes, &voters).as_ref()) as usize
     }
 }

@@ -23,17 +23,19 @@ use crate::alarms::{Outlook, POLL_TIME, Pauses, Seen, derive};
 use crate::cluster_status::{StatusCollector, silent_status};
 use crate::cluster_view::ClusterView;
 use crate::events::{EventLog, Observation};
+use crate::problems::exported;
 use crate::routers::Watched;
 use cluster::clock_skew::{ClockReading, Clocks};
 use cluster::divergence::{Diverged, Divergence};
 use cluster::leader::EditSessions;
+use cluster::members::is_witness;
 use cluster::raft::WatchReceiver as _;
 use cluster::{Handles, leadership_transfer};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
-use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
+use slow_links::{Comparisons, LeaderLinks, Successor};
 use starts::Starts;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -94,15 +96,18 @@ impl PeerMonitor {
             } = &self.handles;
             let others = members.nodes().into_keys();
             let silent = others.filter(|other| other != id && !answers.contains_key(other));
-            let (silent, now) = (silent.collect(), clock.now());
-            // The status of a leader lists the silent members, so they are recorded first.
-            self.view
-                .send_modify(|view| view.unreachable.note(&silent, now));
-            let own = self.cluster.own_status();
+            let (silent, now): (BTreeSet<u64>, _) = (silent.collect(), clock.now());
             let nodes: Vec<NodeStatus> = answers
                 .values()
                 .filter_map(|(status, _)| status.node.clone())
                 .collect();
+            let relayed = self.cluster.relayed(&silent, &nodes).await;
+            // The status of this node lists the silent members, so they are recorded first.
+            self.view.send_modify(|view| {
+                view.unreachable.note(&silent, now);
+                view.relayed.clone_from(&relayed);
+            });
+            let own = self.cluster.own_status();
             idle_polls.note(&own, &nodes, members.nodes().len());
             let seen = diverging(&own, &nodes);
             for alarm in seen.iter().filter(|alarm| !alarms.contains(*alarm)) {
@@ -122,7 +127,8 @@ impl PeerMonitor {
             let starting = starts.note(instances.chain([(*id, 0)]), Instant::now());
             // The members refuse an excluded node while it stops. That is no lost quorum, and no node would end that alarm.
             if !self.handles.peers.is_excluded() {
-                self.note_alarms(&own, &nodes, starting, &mut pauses, &mut events);
+                let known = [nodes, relayed].concat();
+                self.note_alarms(&own, &known, starting, &mut pauses, &mut events);
             }
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
@@ -148,7 +154,7 @@ impl PeerMonitor {
         }
     }
 
-    /// Derives the alarms, the outlook and the events of the log after a poll that the nodes in `others` have answered.
+    /// Derives the alarms, the outlook and the events of the log after a poll that the nodes in `others` have answered, also through a relay.
     fn note_alarms(
         &self,
         own: &NodeStatus,
@@ -164,6 +170,9 @@ impl PeerMonitor {
         });
         let mut survey = self.cluster.survey(nodes.collect());
         survey.confirmed = derive::reaching_majority(&survey);
+        survey
+            .confirmed
+            .retain(|leader| !own.cut_from.contains(leader));
         survey.starting = starting;
         let applied = Arc::clone(&self.handles.applied.borrow());
         let certificates = &self.cluster.board.client_certificates;
@@ -175,6 +184,8 @@ impl PeerMonitor {
         );
         let cluster = self.handles.cluster;
         let problems = survey.problems();
+        let exported = exported(&problems, &survey.maintenance);
+        self.view.send_modify(|view| view.problems = exported);
         let mut seen =
             derive::from_problems(cluster, Arc::clone(&survey), &problems, &before.alarms);
         pauses.note(&before.alarms, &mut seen.alarms, Instant::now());

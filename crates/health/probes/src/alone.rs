@@ -1,10 +1,10 @@
-//! Moves autonomous names while this node has no majority, and returns to the shared verdicts afterwards (ADR 46).
+//! Moves autonomous and elected names while this node has no majority, and returns to the shared verdicts afterwards (ADR 46).
 //!
 //! ```text
 //! follows ── 5 reads fail ──► decides alone ── 5 reads succeed ──► Command::Rejoin ── applied ──► follows
 //! ```
 //!
-//! A linearizable read shows both that a majority works and that this node has its changes. Without an autonomous name, the
+//! A linearizable read shows both that a majority works and that this node has its changes. Without such a name, the
 //! task has no timer. Own verdicts are in the file `ALONE` before they are served, so a restart answers as before.
 
 use super::files::{DISK_TIME, Files, read};
@@ -20,7 +20,7 @@ use futures::FutureExt as _;
 use futures::future::{join, try_join};
 use hosts::error_chain::chain;
 use hosts::failover::{
-    Fault, Judgement, Mode, Opinion, Own, OwnVerdicts, Rejoin, Site, Target, TargetState,
+    Fault, Judgement, Opinion, Own, OwnVerdicts, Rejoin, Site, Target, TargetState,
 };
 use hosts::{Command, Projection, RequestId};
 use node_config::config::Config;
@@ -99,20 +99,20 @@ impl Alone {
                     self.until_alone(&mut targets).await?
                 }
             };
-            tracing::warn!(since = %own.since, "this node decides alone on autonomous names");
+            tracing::warn!(since = %own.since, "this node decides alone on autonomous and elected names");
             self.decide(own).await;
             self.own.send_replace(None);
             tracing::info!("this node follows the verdicts of the cluster again");
         }
     }
 
-    /// Waits until this node has an autonomous name and no majority, and copies the verdicts.
+    /// Waits until this node has a name that needs no quorum, and no majority, and copies the verdicts.
     async fn until_alone(&self, targets: &mut Targets) -> io::Result<Arc<OwnVerdicts>> {
         targets.update();
         loop {
-            self.until_autonomous(targets, true).await;
+            self.until_needed(targets, true).await;
             tokio::select! {
-                () = self.until_autonomous(targets, false) => {}
+                () = self.until_needed(targets, false) => {}
                 () = self.until_majority(false) => break,
             }
         }
@@ -136,12 +136,12 @@ impl Alone {
         Ok(self.serve(own).await)
     }
 
-    async fn until_autonomous(&self, targets: &mut Targets, wanted: bool) {
+    async fn until_needed(&self, targets: &mut Targets, wanted: bool) {
         let report = Arc::clone(&self.observers.report.borrow());
         while targets
             .all
             .iter()
-            .any(|(it, state)| report.observes(it) && is_autonomous(state))
+            .any(|(it, state)| report.observes(it) && needs_no_quorum(state))
             != wanted
         {
             targets.changed().await;
@@ -171,7 +171,7 @@ impl Alone {
             let served = state.projection.served(&Some(Arc::clone(&own)));
             let report = Arc::clone(&reports.borrow_and_update());
             let mut targets = served.targets();
-            targets.retain(|_, state| is_autonomous(state));
+            targets.retain(|_, state| needs_no_quorum(state));
             let member = Member {
                 name: &own.name,
                 report: Some(&report),
@@ -294,11 +294,8 @@ fn has_unheard_fall(
     })
 }
 
-fn is_autonomous(state: &TargetState) -> bool {
-    state
-        .hosts
-        .iter()
-        .any(|host| host.mode() == Some(Mode::Autonomous))
+fn needs_no_quorum(state: &TargetState) -> bool {
+    state.hosts.iter().any(|host| host.needs_no_quorum())
 }
 
 /// The reads in a row that begin or end the time alone. An election or a takeover of the third vote fails at most three.

@@ -42,7 +42,7 @@ impl<'a> BodySearch<'a> {
         }
     }
 
-    /// A search in a body without a head and without chunks, as HTTP/2 delivers it.
+    /// A search in a body without a head and without chunks, as HTTP/2 delivers it, or in the reply of a TCP service.
     pub(super) fn in_body(text: &'a str) -> Self {
         let (left, is_chunk) = (u64::MAX, false);
         let next = Part::Data { left, is_chunk };

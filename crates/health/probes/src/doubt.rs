@@ -3,7 +3,7 @@
 
 use super::report::Report;
 use super::rule::{Member, Rule};
-use hosts::failover::{Candidate, Mode, Site, Standing};
+use hosts::failover::{Candidate, Site, Standing};
 use hosts::{Hostname, Projection};
 use tokio::time::Instant;
 
@@ -42,8 +42,7 @@ impl Doubt {
                         || it.failing.contains_key(&target)
                 };
                 due.iter().any(|it| it.target == target)
-                    || (candidate.host.mode() == Some(Mode::Autonomous)
-                        && !of_site().all(has_probed))
+                    || (candidate.host.needs_no_quorum() && !of_site().all(has_probed))
             })
         };
         let candidates = hosts.select(name, Some(site)).candidates;

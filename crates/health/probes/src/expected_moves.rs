@@ -97,8 +97,8 @@ fn move_of(
     sites.find_map(|site| {
         let present = before.select(name, site);
         let moved = after.select(name, site);
-        // A node without a quorum moves an autonomous name anyway.
-        if present.addresses() == moved.addresses() || is_autonomous(&present) {
+        // A node without a quorum moves an autonomous or elected name anyway.
+        if present.addresses() == moved.addresses() || needs_no_quorum(&present) {
             return None;
         }
         let mut modes = moved.answer().map(|candidate| candidate.host.mode());
@@ -111,11 +111,11 @@ fn move_of(
     })
 }
 
-fn is_autonomous(selection: &Selection) -> bool {
+fn needs_no_quorum(selection: &Selection) -> bool {
     let candidates = selection.candidates.iter();
     candidates
         .filter(|candidate| !matches!(candidate.standing, Standing::OtherSite | Standing::Disabled))
-        .all(|candidate| candidate.host.mode() == Some(Mode::Autonomous))
+        .all(|candidate| candidate.host.needs_no_quorum())
 }
 
 fn addresses_of(selection: &Selection) -> Vec<String> {

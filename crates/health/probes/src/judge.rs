@@ -4,17 +4,19 @@
 //! does not know which members take part.
 
 use super::observers::{Observers, Reports};
+use super::relays::{Relayed, Relays};
 use super::report::Report;
 use super::rule::{Member, unobserved};
 use super::site_rule::{SiteRule, publishing_sites};
 use super::targets::Targets;
 use crate::own_changes::{OwnChanges, while_leading};
 use cluster::members::Members;
+use cluster::peers::RELAY_TIME;
 use cluster::raft::led_term;
 use cluster::tasks::at;
 use futures::{FutureExt as _, StreamExt as _};
 use hosts::failover::{Fault, Judgement, Target};
-use hosts::{Command, FormatLevel, Outcome, Projection, Revision};
+use hosts::{Command, FormatLevel, Outcome, Projection, Revision, sort};
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,28 +70,34 @@ impl Judge {
     async fn judge(&self) {
         let mut targets = Targets::new(self.applied.clone());
         let (mut rule, mut feeds) = (SiteRule::default(), Feeds::default());
+        let mut relays = Relays::default();
         let (mut contact, mut failure) = (None, None);
         let raise_from = Instant::now() + RAISE_DELAY;
         loop {
             let now = Instant::now();
             if targets.all.is_empty() {
-                (rule, feeds) = Default::default();
+                (rule, feeds, relays) = Default::default();
             } else if led_term(&self.observers.members.raft).is_some() {
                 let contact = *contact.insert(Contact::renewed(contact, now));
-                let mut nodes = self.observers.members.nodes();
-                let count = nodes.len();
-                nodes.retain(|id, _| self.takes_part(*id, contact));
-                feeds.keep(nodes.keys().copied().collect(), &self.observers);
-                let members = nodes.iter().map(|(id, node)| Member {
-                    name: &node.name,
-                    report: feeds.newest(*id),
+                let nodes = self.observers.members.nodes();
+                let all = Vec::from_iter(nodes.keys().copied());
+                self.connect(&all, contact, &mut feeds, &mut relays);
+                let members = nodes.iter().filter_map(|(id, node)| {
+                    let report = match (feeds.0.get(id), relays.of(*id)) {
+                        (Some(feed), _) => feed.newest.as_deref(),
+                        (None, Relayed::Report(report)) => Some(report),
+                        (None, Relayed::Awaited) => None,
+                        (None, Relayed::Unreached) => return None,
+                    };
+                    let name = &node.name;
+                    Some(Member { name, report })
                 });
                 let members: Vec<_> = members.collect();
                 let hosts = &targets.state.projection;
                 rule.rule.quorum_since = Some(contact.since);
                 let mut due = rule.due(hosts, &targets.all, &members, now);
                 self.recoveries.send_replace(rule.recoveries.clone());
-                if members.len() == count {
+                if members.len() == all.len() {
                     due.extend(unobserved(&targets.all, &members));
                 }
                 if !due.is_empty() || (now >= raise_from && self.must_raise_level(hosts, &members))
@@ -115,15 +123,36 @@ impl Judge {
                 biased;
                 () = targets.changed() => {}
                 () = feeds.changed() => {}
+                () = relays.changed() => {}
                 () = at(next) => {}
             }
-            // The next decision needs the newest values of both.
+            // The next decision needs the newest values of all.
             targets.update();
             feeds.changed().now_or_never();
+            relays.changed().now_or_never();
         }
     }
 
-    /// Whether member `id` is an observer: it answers Raft, or has not had the time for that yet.
+    /// Opens the streams of the members that take part in Raft, and has the voters among those ask the others. They begin so
+    /// early that the answer is there when a member stops taking part.
+    fn connect(&self, all: &[u64], contact: Contact, feeds: &mut Feeds, relays: &mut Relays) {
+        let members = &self.observers.members;
+        let direct = sort::set(
+            all.iter()
+                .copied()
+                .filter(|id| self.takes_part(*id, contact)),
+        );
+        let mut voters = members.voters();
+        voters.retain(|id| *id != members.id && direct.contains(id));
+
+        let early = SILENCE.max(self.lease).saturating_sub(RELAY_TIME);
+        let is_silent = |id: &u64| *id != members.id && members.peers.is_silent(*id, early);
+        let silent = Vec::from_iter(all.iter().copied().filter(is_silent));
+        relays.keep(&silent, &voters, &members.peers);
+        feeds.keep(direct, &self.observers);
+    }
+
+    /// Whether member `id` reports by itself: it answers Raft, or has not had the time for that yet.
     fn takes_part(&self, id: u64, contact: Contact) -> bool {
         let Members { id: own, peers, .. } = &self.observers.members;
         id == *own
@@ -194,10 +223,6 @@ impl Feeds {
         }
     }
 
-    fn newest(&self, id: u64) -> Option<&Report> {
-        self.0.get(&id)?.newest.as_deref()
-    }
-
     /// Takes all reports that have arrived, and waits if there is none. A stream that ends is removed without a return,
     /// so that it is opened again only at the next check.
     async fn changed(&mut self) {
@@ -223,7 +248,7 @@ impl Feeds {
     }
 }
 
-/// After this time without an answer to Raft, the opinions of a member are void, or after a lease if that is longer.
+/// After this time without an answer to Raft, the opinions of a member are void unless a voter relays them, or after a lease if that is longer.
 /// Otherwise the last "up" of a dead box would tie with the other box for ever.
 const SILENCE: Duration = Duration::from_secs(1);
 

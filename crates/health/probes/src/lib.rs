@@ -5,8 +5,9 @@
 //!           (every member)                       (the leader)
 //! ```
 //!
-//! For autonomous names, the leader also applies the rule to the reports of each site (`site_rule`), and a node without a
-//! majority to its own report (`alone`).
+//! For autonomous names, the leader also applies the rule to the reports of each site (`site_rule`). For those and for
+//! elected names (`elected`), a node without a majority applies it to its own report (`alone`). A member that the leader does
+//! not reach reports through a voter (`relays`).
 //!
 //! Only changed verdicts enter the log. Without targets, no part has a timer or a stream. ADR 33 has the reasons.
 #![forbid(unsafe_code)]
@@ -15,6 +16,7 @@ mod alone;
 mod any_certificate;
 mod body;
 mod doubt;
+mod elected;
 mod expected_moves;
 mod failing;
 mod files;
@@ -25,6 +27,7 @@ mod opinions;
 pub mod own_changes;
 mod probe;
 mod reached;
+mod relays;
 mod report;
 mod rule;
 mod site_rule;

@@ -16,6 +16,7 @@ use hosts::failover::{
     Candidate, Fault, Mode, Opinion, Own, Probe, Standing, Target, TargetState, Timing,
 };
 use hosts::{Hostname, Projection};
+use monitoring::cluster_status::failover::Opinions;
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,8 +42,8 @@ pub struct Observer {
     pub own_verdicts: watch::Receiver<Own>,
     /// The targets that this node has once found up.
     pub reached: Reached,
-    /// Gets the targets whose probes fail.
-    pub failing: watch::Sender<Vec<Target>>,
+    /// Gets the opinions, for the status.
+    pub opinions: watch::Sender<Opinions>,
     /// Has the site of this node from the beginning.
     pub report: watch::Sender<Arc<Report>>,
     /// The counters for the metrics.
@@ -293,11 +294,18 @@ impl Observed<'_> {
             }
         }
         if let Some(own) = &*self.observer.own_verdicts.borrow() {
-            let made = own
+            for verdict in own
                 .verdicts
                 .iter()
-                .filter(|it| it.is_up() && it.since >= own.since);
-            report.recovered = made.map(|it| it.target.clone()).collect();
+                .filter(|verdict| verdict.since >= own.since)
+            {
+                let targets = if verdict.is_up() {
+                    &mut report.recovered
+                } else {
+                    &mut report.fallen
+                };
+                targets.insert(verdict.target.clone());
+            }
         }
         for shared in &self.judged_by_site {
             // A list of the site may have the same target, with probes of its own.
@@ -307,12 +315,9 @@ impl Observed<'_> {
             }
         }
         if report != *before {
-            let failing = report
+            self.observer
                 .opinions
-                .iter()
-                .filter(|(_, it)| it.fault().is_some());
-            let failing = failing.map(|(target, _)| target.clone()).collect();
-            self.observer.failing.send_replace(failing);
+                .send_modify(|known| known.update(&report.opinions));
             self.observer.report.send_replace(Arc::new(report));
         }
     }

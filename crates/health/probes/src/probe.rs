@@ -1,4 +1,4 @@
-//! One probe of a target: a TCP connection, and for HTTP and HTTPS a request and its response.
+//! One probe of a target: a TCP connection, and a request with its reply if the check has one.
 //!
 //! A probe connects only to the address of its target, and only if `[checks] allow` has it. It follows no redirect,
 //! and reads a body only to look for the text of the check.
@@ -11,7 +11,7 @@ use super::{any_certificate, http2};
 use cluster::http_client::{ask, fault};
 use cluster::network::{Io, Network};
 use h2::RecvStream;
-use hosts::failover::{Fault, HttpOptions, HttpPath, Probe, Target};
+use hosts::failover::{Fault, HttpPath, Probe, ProbeOptions, Target};
 use hyper::http::request::Builder;
 use hyper::{Request, Response};
 use node_config::config::AllowedNetworks;
@@ -20,8 +20,8 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::io::AsyncReadExt as _;
-use tokio::time::timeout;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
 /// Makes the probes of a node.
@@ -64,7 +64,8 @@ impl Permitted<'_> {
     /// Probes the target, for `time` at most.
     pub(super) async fn probe(&self, time: Duration) -> Result<(), Fault> {
         self.status.store(0, Relaxed);
-        let result = timeout(time, self.exchange()).await;
+        let deadline = Instant::now() + time;
+        let result = timeout_at(deadline, self.exchange(deadline)).await;
         result.unwrap_or(Err(Fault::Timeout))
     }
 
@@ -73,12 +74,16 @@ impl Permitted<'_> {
         self.status.load(Relaxed)
     }
 
-    async fn exchange(&self) -> Result<(), Fault> {
+    async fn exchange(&self, deadline: Instant) -> Result<(), Fault> {
         let Target { address, probe, .. } = &self.target;
         let socket = SocketAddr::new(address.ip(), probe.port()).to_string();
         let stream = self.prober.network.connect(&socket).await.map_err(fault)?;
         match probe {
-            Probe::Tcp { .. } => Ok(()),
+            Probe::Tcp { options: None, .. } => Ok(()),
+            Probe::Tcp {
+                options: Some(options),
+                ..
+            } => converse(stream, options, deadline).await,
             Probe::Http { path, .. } => self.http1(stream, path, HTTP_PORT).await,
             // Boxed: the state of a handshake would enlarge the futures of all other probes.
             Probe::Https { path, .. } => Box::pin(self.https(stream, path)).await,
@@ -113,7 +118,7 @@ impl Permitted<'_> {
         let (status, received) = ask(&mut stream, &request).await?;
         self.judge_status(status)?;
         match self.text() {
-            Some(text) => find(text, received, &mut stream).await,
+            Some(text) => find(BodySearch::new(text), received, &mut stream).await,
             None => Ok(()),
         }
     }
@@ -133,7 +138,7 @@ impl Permitted<'_> {
     }
 
     fn judge_status(&self, status: u16) -> Result<(), Fault> {
-        let defaults = HttpOptions::default();
+        let defaults = ProbeOptions::default();
         let options = self.target.probe.options().unwrap_or(&defaults);
         if !options.passes(status) || options.tolerates(status) {
             self.status.store(status, Relaxed);
@@ -157,7 +162,7 @@ impl Permitted<'_> {
 
     /// The text that the body must have.
     fn text(&self) -> Option<&str> {
-        self.target.probe.options().and_then(HttpOptions::contains)
+        self.target.probe.options().and_then(ProbeOptions::contains)
     }
 
     fn hostname(&self) -> &str {
@@ -166,9 +171,38 @@ impl Permitted<'_> {
     }
 }
 
-/// Reads the response that begins with `received` until its body has `text`.
-async fn find(text: &str, mut received: Vec<u8>, stream: &mut Io) -> Result<(), Fault> {
-    let mut search = BodySearch::new(text);
+/// Sends the text of a TCP check, and reads the reply until it has the expected one.
+async fn converse(mut stream: Io, options: &ProbeOptions, deadline: Instant) -> Result<(), Fault> {
+    let Some(text) = options.contains() else {
+        return Ok(());
+    };
+    stream.write_all(options.send()).await.map_err(fault)?;
+    let mut received = Vec::with_capacity(BODY_READ_BYTES);
+    if stream.read_buf(&mut received).await.map_err(fault)? == 0 {
+        return Err(Fault::Closed);
+    }
+
+    let mut search = BodySearch::in_body(text);
+    if search.push(&received)? {
+        return Ok(());
+    }
+    // The service replies, so any end is now a lack of the text. A server such as Redis closes only after its client, and
+    // a replica would otherwise take the whole timeout to fail.
+    let rest = async {
+        stream.shutdown().await.or(Err(Fault::Content))?;
+        find(search, Vec::new(), &mut stream).await
+    };
+    timeout_at(deadline, rest)
+        .await
+        .unwrap_or(Err(Fault::Content))
+}
+
+/// Reads the response that begins with `received` until the `search` has its text.
+async fn find(
+    mut search: BodySearch<'_>,
+    mut received: Vec<u8>,
+    stream: &mut Io,
+) -> Result<(), Fault> {
     while !search.push(&received)? {
         received.clear();
         received.reserve(BODY_READ_BYTES);

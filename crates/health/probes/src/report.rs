@@ -20,6 +20,8 @@ pub struct Report {
     pub(super) booting: BTreeSet<Target>,
     /// Targets that the member has judged up while it decides alone. It may answer them already.
     pub(super) recovered: BTreeSet<Target>,
+    /// Targets that it has judged down during that time.
+    pub(super) fallen: BTreeSet<Target>,
 }
 
 impl Report {
@@ -66,6 +68,7 @@ impl Report {
             failing,
             booting,
             recovered,
+            fallen,
         } = self;
         let opinions = opinions.iter().map(|(target, opinion)| CheckOpinion {
             target: Some(target.into()),
@@ -80,6 +83,7 @@ impl Report {
             failing: failing.iter().map(Failing::to_wire).collect(),
             booting: booting.iter().map(Into::into).collect(),
             recovered: recovered.iter().map(Into::into).collect(),
+            fallen: fallen.iter().map(Into::into).collect(),
         }
     }
 
@@ -92,6 +96,7 @@ impl Report {
             failing,
             booting,
             recovered,
+            fallen,
         } = report;
         let mut statuses = BTreeMap::new();
         let opinions = opinions.into_iter().filter_map(|one| {
@@ -114,6 +119,10 @@ impl Report {
             statuses,
             failing: failing.into_iter().filter_map(Failing::from_wire).collect(),
             booting: booting.collect(),
+            fallen: fallen
+                .into_iter()
+                .filter_map(|target| target.try_into().ok())
+                .collect(),
             recovered: recovered
                 .into_iter()
                 .filter_map(|one| one.try_into().ok())
@@ -156,6 +165,11 @@ mod tests {
             failing: [(target("10.0.0.1", "tcp:22"), failing)].into(),
             booting: [target("10.0.0.5", "tcp:22")].into(),
             recovered: [target("10.0.0.1", "tcp:22")].into(),
+            fallen: [target(
+                "10.0.0.2",
+                r"tcp:6379 send=ROLE\r\n contains=master",
+            )]
+            .into(),
         };
         let mut sent = report.to_wire();
         sent.opinions.push(CheckOpinion {

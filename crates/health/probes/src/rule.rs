@@ -3,11 +3,13 @@
 //! A majority of a target's observers decides, and a tie changes nothing. A fall takes effect at once. A recovery waits,
 //! unless a name needs it to get a healthy answer, or a member has already judged it up alone.
 //! One fall waits, too: that of a whole name directly after the leader has got its majority.
+//! An elected name keeps its primary for as long as that passes; see `elected`.
 
+use super::elected::Rivals;
 use super::report::Report;
 use hosts::failover::{
     Fault, Judgement, Mode, Observation, Opinion, Selection, Standing, Target, TargetState, Why,
-    hold_down,
+    recovery_wait,
 };
 use hosts::{Host, Projection};
 use std::cmp::Reverse;
@@ -15,7 +17,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-/// A member that takes part in Raft.
+/// A member that takes part in Raft, or that a voter reaches.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Member<'a> {
     pub(super) name: &'a str,
@@ -56,7 +58,11 @@ impl Rule {
         let mut due = Vec::new();
         let before = std::mem::take(&mut self.recovering);
         for (target, state) in targets {
-            match majority(target, members) {
+            let found = match Rivals::of(hosts, target, state) {
+                Some(rivals) => rivals.majority(target, members),
+                None => majority(target, members),
+            };
+            match found {
                 Some(Majority::Down(fault))
                     if state.is_up() && !self.may_be_stale(hosts, target, state, members, now) =>
                 {
@@ -71,6 +77,20 @@ impl Rule {
         }
         for (target, state) in targets {
             if self.follows_an_answer(hosts, target, state) {
+                continue;
+            }
+            if self.recovering.contains_key(target)
+                && let Some(mut rivals) = Rivals::of(hosts, target, state)
+                && !rivals.primaries.is_empty()
+            {
+                // It takes over in the change in which the last primary falls, and not earlier.
+                rivals
+                    .primaries
+                    .retain(|primary| due.iter().all(|fall| fall.target != *primary));
+                if let Some(falls) = rivals.missed_falls(target, members) {
+                    due.extend(falls);
+                    due.push(judgement(target, None));
+                }
                 continue;
             }
             let mut reports = members.iter().filter_map(|member| member.report);
@@ -131,7 +151,7 @@ impl Rule {
 
     fn end_of_wait(&self, target: &Target, state: &TargetState) -> Option<Instant> {
         let falls = state.verdict.as_ref().map_or(0, |verdict| verdict.falls);
-        Some(*self.recovering.get(target)? + hold_down(falls))
+        Some(*self.recovering.get(target)? + recovery_wait(falls, state.is_drained()))
     }
 
     /// Whether the recovery of `target` gives a name without a healthy address a healthy answer, or a name its lost family.
@@ -226,34 +246,61 @@ pub(super) fn unobserved(
     judgements.collect()
 }
 
-/// Counts the opinions on `target`. An observer without an opinion counts against both results: it may yet say either.
+/// What most observers of `target` say.
 pub(super) fn majority(target: &Target, members: &[Member<'_>]) -> Option<Majority> {
-    let (mut up, mut undecided, mut booting) = (0, 0, 0);
-    let (mut down, mut never_up) = (Vec::new(), Vec::new());
-    for Member { report, .. } in members {
-        let Some(report) = report else {
-            undecided += 1;
-            continue;
-        };
-        match report.opinions.get(target) {
-            _ if !report.observes(target) => {}
-            Some(Opinion::Up) => up += 1,
-            Some(Opinion::Down(fault)) => down.push(*fault),
-            Some(Opinion::NeverUp(fault)) => never_up.push(*fault),
-            Some(Opinion::NotAllowed) => {}
-            None if report.booting.contains(target) => booting += 1,
-            None => undecided += 1,
+    Tally::of(target, members).majority()
+}
+
+/// The opinions on one target.
+#[derive(Default)]
+pub(super) struct Tally {
+    up: usize,
+    down: Vec<Fault>,
+    never_up: Vec<Fault>,
+    booting: usize,
+    /// The observers without an opinion. They count against both results, because they may yet say either.
+    undecided: usize,
+}
+
+impl Tally {
+    pub(super) fn of(target: &Target, members: &[Member<'_>]) -> Self {
+        let mut tally = Self::default();
+        for Member { report, .. } in members {
+            let Some(report) = report else {
+                tally.undecided += 1;
+                continue;
+            };
+            match report.opinions.get(target) {
+                _ if !report.observes(target) => {}
+                Some(Opinion::Up) => tally.up += 1,
+                Some(Opinion::Down(fault)) => tally.down.push(*fault),
+                Some(Opinion::NeverUp(fault)) => tally.never_up.push(*fault),
+                Some(Opinion::NotAllowed) => {}
+                None if report.booting.contains(target) => tally.booting += 1,
+                None => tally.undecided += 1,
+            }
+        }
+        tally
+    }
+
+    pub(super) fn majority(&self) -> Option<Majority> {
+        let down = self.down.len();
+        if self.up > down + self.undecided {
+            Some(Majority::Up)
+        } else if down > self.up + self.undecided {
+            most_common(&self.down).map(Majority::Down)
+        } else if self.up + down + self.undecided + self.booting == 0 {
+            // An observer that has never reached the target may have no route to it, so it counts only if none has.
+            most_common(&self.never_up).map(Majority::Down)
+        } else {
+            None
         }
     }
-    if up > down.len() + undecided {
-        Some(Majority::Up)
-    } else if down.len() > up + undecided {
-        most_common(&down).map(Majority::Down)
-    } else if up + down.len() + undecided + booting == 0 {
-        // An observer that has never reached the target may have no route to it, so it counts only if none has.
-        most_common(&never_up).map(Majority::Down)
-    } else {
-        None
+
+    /// Whether the target is up for most of the observers that get a reply from it.
+    pub(super) fn passes_where_reached(&self) -> bool {
+        let refused = self.down.iter().filter(|fault| !fault.lacks_reply());
+        self.up > refused.count() + self.undecided
     }
 }
 

@@ -76,7 +76,7 @@ impl Names {
             let addresses = pool.iter().map(|address| Address::parse(address).unwrap());
             addresses.collect()
         });
-        let probe = Probe::Tcp { port: 1 };
+        let probe = Probe::tcp(1);
         let check = Some(Check { probe, timing });
         let set = SetFailover::new(name, site, pools.collect(), check, mode);
         self.change(FailoverCommand::Set(set.unwrap()));

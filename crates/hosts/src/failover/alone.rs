@@ -6,8 +6,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::policy::Site;
-use super::site_verdicts::are_autonomous;
+use super::policy::{Mode, Site};
+use super::site_verdicts::all_have_mode;
 use super::verdict::{Judgement, Target, Verdict};
 use crate::change::Outcome;
 use crate::counted;
@@ -55,11 +55,11 @@ impl OwnVerdicts {
     }
 
     /// Whether these verdicts select among `hosts`, which have one hostname, for the nodes of `site`: these nodes use the
-    /// same priorities as this node, and all enabled hosts with such a priority are autonomous.
+    /// same priorities as this node, and all enabled hosts with such a priority need no quorum.
     pub(super) fn decide(&self, hosts: &[&Arc<Host>], site: Option<&Site>) -> bool {
         let mut enabled = hosts.iter().filter(|host| host.enabled);
         enabled.all(|host| host.priority_for(site) == host.priority_for(self.site.as_ref()))
-            && are_autonomous(hosts, site)
+            && all_have_mode(hosts, site, Mode::needs_no_quorum)
     }
 
     /// Whether `shared` has the change with which the node has rejoined.

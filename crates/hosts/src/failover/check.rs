@@ -5,8 +5,8 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::http_options::HttpOptions;
 use super::policy::InvalidPolicy;
+use super::probe_options::ProbeOptions;
 use crate::Absent;
 use crate::digest::CanonicalEncoder;
 use crate::limits::{
@@ -25,13 +25,15 @@ pub struct Check {
 }
 
 /// What is sent to an address. Parsed from `tcp:5432`, `http:8008/primary` or `https:443/`, and displayed like that with
-/// its [`HttpOptions`].
+/// its [`ProbeOptions`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Probe {
     /// A TCP connection.
     Tcp {
         /// The port, not 0.
         port: u16,
+        /// `None`: nothing is sent or read.
+        options: Option<Arc<ProbeOptions>>,
     },
     /// An HTTP `GET`.
     Http {
@@ -40,7 +42,7 @@ pub enum Probe {
         /// The path, with its query.
         path: HttpPath,
         /// `None`: the defaults.
-        options: Option<Arc<HttpOptions>>,
+        options: Option<Arc<ProbeOptions>>,
     },
     /// An HTTP `GET` over TLS.
     Https {
@@ -49,7 +51,7 @@ pub enum Probe {
         /// The path, with its query.
         path: HttpPath,
         /// `None`: the defaults.
-        options: Option<Arc<HttpOptions>>,
+        options: Option<Arc<ProbeOptions>>,
     },
 }
 
@@ -72,13 +74,19 @@ impl Check {
         self.probe.options().is_some() || self.timing.down_after_ms > 0
     }
 
-    /// The same check with the `absent` options of `old`. A TCP check takes no HTTP options.
+    /// The same check with the `absent` options of `old`. TCP and HTTP take no texts from each other, and the text to send
+    /// goes with the one to look for.
     pub(crate) fn keeping(&self, absent: Absent, old: &Self) -> Self {
         let of = |field| if absent.includes(field) { old } else { self };
-        let [status, _, _] = of(Absent::STATUS).probe.option_texts();
-        let [_, contains, _] = of(Absent::CONTAINS).probe.option_texts();
-        let [_, _, host] = of(Absent::HOST_NAME).probe.option_texts();
-        let probe = self.probe.with_options([&status, &contains, &host]);
+        let is_same_kind = self.probe.is_tcp() == old.probe.is_tcp();
+        let texts_of = |field| {
+            let source = if is_same_kind { of(field) } else { self };
+            source.probe.option_texts()
+        };
+        let [status, ..] = texts_of(Absent::STATUS);
+        let [_, contains, _, send] = texts_of(Absent::CONTAINS);
+        let [_, _, host, _] = texts_of(Absent::HOST_NAME);
+        let probe = self.probe.with_options([&status, &contains, &host, &send]);
         Self {
             probe: probe.unwrap_or_else(|_| self.probe.clone()),
             timing: Timing {
@@ -91,6 +99,14 @@ impl Check {
 }
 
 impl Probe {
+    /// The probe that only connects to `port`.
+    pub const fn tcp(port: u16) -> Self {
+        Self::Tcp {
+            port,
+            options: None,
+        }
+    }
+
     /// Parses a probe. The protocol may have any case, and an HTTP probe without a path requests `/`.
     ///
     /// # Errors
@@ -108,7 +124,7 @@ impl Probe {
         let port = port.ok_or_else(|| InvalidPolicy::Port { input: input() })?;
         let is = |name: &str| protocol.eq_ignore_ascii_case(name);
         if is("tcp") && path.is_empty() {
-            return Ok(Self::Tcp { port });
+            return Ok(Self::tcp(port));
         }
         if !is("http") && !is("https") {
             return Err(form());
@@ -138,44 +154,49 @@ impl Probe {
     /// # Errors
     /// As [`Self::parse`] and [`Self::with_options`].
     pub fn stored(text: &str) -> Result<Self, InvalidPolicy> {
-        let (request, options) = HttpOptions::split(text);
+        let (request, options) = ProbeOptions::split(text);
         Self::parse(request)?.with_options(options)
     }
 
-    /// The same request with these texts of [`HttpOptions::parse`].
+    /// The same request with these texts of [`ProbeOptions::parse`].
     ///
     /// # Errors
-    /// An option is invalid, or the probe is one of TCP.
-    pub fn with_options(&self, texts: [&str; 3]) -> Result<Self, InvalidPolicy> {
-        let given = Some(HttpOptions::parse(texts)?).filter(|it| *it != HttpOptions::default());
+    /// An option is invalid, or does not fit the protocol.
+    pub fn with_options(&self, texts: [&str; 4]) -> Result<Self, InvalidPolicy> {
+        let given = ProbeOptions::parse(texts)?;
+        given.fit(self.is_tcp())?;
         let mut probe = self.clone();
-        match &mut probe {
-            Self::Http { options, .. } | Self::Https { options, .. } => {
-                *options = given.map(Arc::new);
-            }
-            Self::Tcp { .. } if given.is_some() => return Err(InvalidPolicy::OptionsWithoutHttp),
-            Self::Tcp { .. } => {}
-        }
+        let (Self::Tcp { options, .. } | Self::Http { options, .. } | Self::Https { options, .. }) =
+            &mut probe;
+        *options = (given != ProbeOptions::default()).then(|| Arc::new(given));
         Ok(probe)
     }
 
     /// Its options, unless they are the defaults.
-    pub fn options(&self) -> Option<&HttpOptions> {
-        match self {
-            Self::Tcp { .. } => None,
-            Self::Http { options, .. } | Self::Https { options, .. } => options.as_deref(),
-        }
+    pub fn options(&self) -> Option<&ProbeOptions> {
+        let (Self::Tcp { options, .. } | Self::Http { options, .. } | Self::Https { options, .. }) =
+            self;
+        options.as_deref()
+    }
+
+    /// Whether it is a TCP probe that reads a reply, which needs format 18.
+    pub fn has_tcp_texts(&self) -> bool {
+        self.is_tcp() && self.options().is_some()
+    }
+
+    const fn is_tcp(&self) -> bool {
+        matches!(self, Self::Tcp { .. })
     }
 
     /// The reverse of [`Self::with_options`].
-    pub fn option_texts(&self) -> [String; 3] {
-        self.options().map(HttpOptions::texts).unwrap_or_default()
+    pub fn option_texts(&self) -> [String; 4] {
+        self.options().map(ProbeOptions::texts).unwrap_or_default()
     }
 
     /// The reverse of [`Self::parse`]: its text without the options.
     pub fn request(&self) -> String {
         match self {
-            Self::Tcp { port } => format!("tcp:{port}"),
+            Self::Tcp { port, .. } => format!("tcp:{port}"),
             Self::Http { port, path, .. } => format!("http:{port}{path}"),
             Self::Https { port, path, .. } => format!("https:{port}{path}"),
         }
@@ -183,7 +204,7 @@ impl Probe {
 
     /// Its port.
     pub const fn port(&self) -> u16 {
-        let (Self::Tcp { port } | Self::Http { port, .. } | Self::Https { port, .. }) = self;
+        let (Self::Tcp { port, .. } | Self::Http { port, .. } | Self::Https { port, .. }) = self;
         *port
     }
 
@@ -204,7 +225,7 @@ impl Probe {
     }
 }
 
-/// Bytes of [`HttpOptions`] without the characters of their texts.
+/// Bytes of [`ProbeOptions`] without the characters of their texts.
 const OPTIONS_BYTES: usize = 96;
 
 impl HttpPath {

@@ -29,6 +29,16 @@ pub enum FailoverCommand {
     DrainAll { machines: Vec<Machine> },
     /// Undo `DrainAll`.
     ResumeAll { machines: Vec<Machine> },
+    /// As `DrainAll`, for one failover name.
+    DrainName {
+        name: Hostname,
+        machines: Vec<Machine>,
+    },
+    /// As `ResumeAll`, for one failover name.
+    ResumeName {
+        name: Hostname,
+        machines: Vec<Machine>,
+    },
     /// Move a name with [`Mode::Stay`] to its first healthy address.
     Return { name: Hostname },
     /// As `Return`, for one list.
@@ -156,11 +166,49 @@ impl FailoverCommand {
         }
     }
 
+    /// The same drain or resume, for the failover name `only` if there is one.
+    #[must_use]
+    pub fn limited_to(self, only: Option<Hostname>) -> Self {
+        let machines = self.machines();
+        match only {
+            Some(name) if self.is_drain() => Self::DrainName { name, machines },
+            Some(name) if self.is_resume() => Self::ResumeName { name, machines },
+            _ => self,
+        }
+    }
+
+    /// Whether it is a drain.
+    pub const fn is_drain(&self) -> bool {
+        matches!(
+            self,
+            Self::Drain { .. } | Self::DrainAll { .. } | Self::DrainName { .. }
+        )
+    }
+
+    /// Whether it is a resume.
+    pub const fn is_resume(&self) -> bool {
+        matches!(
+            self,
+            Self::Resume { .. } | Self::ResumeAll { .. } | Self::ResumeName { .. }
+        )
+    }
+
+    /// The failover name to which a drain or a resume is limited.
+    pub const fn only_name(&self) -> Option<&Hostname> {
+        match self {
+            Self::DrainName { name, .. } | Self::ResumeName { name, .. } => Some(name),
+            _ => None,
+        }
+    }
+
     /// The machines of a drain or a resume; none for another command.
     pub fn machines(&self) -> Vec<Machine> {
         match self {
             Self::Drain { address } | Self::Resume { address } => vec![Machine::Address(*address)],
-            Self::DrainAll { machines } | Self::ResumeAll { machines } => machines.clone(),
+            Self::DrainAll { machines }
+            | Self::ResumeAll { machines }
+            | Self::DrainName { machines, .. }
+            | Self::ResumeName { machines, .. } => machines.clone(),
             Self::Set(_) | Self::Delete { .. } | Self::Return { .. } | Self::ReturnList { .. } => {
                 Vec::new()
             }
@@ -193,6 +241,14 @@ impl FailoverCommand {
             }
             Self::DrainAll { machines } => encoder.byte(6).text(&Machine::listed(machines)),
             Self::ResumeAll { machines } => encoder.byte(7).text(&Machine::listed(machines)),
+            Self::DrainName { name, machines } => encoder
+                .byte(9)
+                .text(name.as_str())
+                .text(&Machine::listed(machines)),
+            Self::ResumeName { name, machines } => encoder
+                .byte(10)
+                .text(name.as_str())
+                .text(&Machine::listed(machines)),
         }
     }
 }

@@ -41,11 +41,13 @@ pub(crate) fn draft(
     match command {
         FailoverCommand::Set(set) => edit.set(set),
         FailoverCommand::Delete { name, site } => edit.delete(name, site.as_ref()),
-        FailoverCommand::Drain { .. } | FailoverCommand::DrainAll { .. } => {
-            edit.drain(&command.machines())
-        }
-        FailoverCommand::Resume { .. } | FailoverCommand::ResumeAll { .. } => {
-            edit.resume(&command.machines())
+        FailoverCommand::Drain { .. }
+        | FailoverCommand::DrainAll { .. }
+        | FailoverCommand::DrainName { .. } => edit.drain(&command.machines(), command.only_name()),
+        FailoverCommand::Resume { .. }
+        | FailoverCommand::ResumeAll { .. }
+        | FailoverCommand::ResumeName { .. } => {
+            edit.resume(&command.machines(), command.only_name())
         }
         FailoverCommand::Return { name } => edit.fail_back(name),
         FailoverCommand::ReturnList { name, site } => edit.fail_back_list(name, site.as_ref()),
@@ -280,8 +282,12 @@ impl<'a> Edit<'a> {
         Ok(())
     }
 
-    fn drain(&mut self, machines: &[Machine]) -> Result<(), FailoverRejection> {
-        let members = self.members_on(machines)?;
+    fn drain(
+        &mut self,
+        machines: &[Machine],
+        only: Option<&'a Hostname>,
+    ) -> Result<(), FailoverRejection> {
+        let members = self.members_on(machines, only)?;
         let ids = sort::set(members.iter().map(|(host, _)| host.id));
         for name in sort::set(members.iter().map(|(host, _)| &host.hostname)) {
             for site in self.hosts.judging_sites(name) {
@@ -321,8 +327,12 @@ impl<'a> Edit<'a> {
         Ok(())
     }
 
-    fn resume(&mut self, machines: &[Machine]) -> Result<(), FailoverRejection> {
-        for (host, failover) in self.members_on(machines)? {
+    fn resume(
+        &mut self,
+        machines: &[Machine],
+        only: Option<&'a Hostname>,
+    ) -> Result<(), FailoverRejection> {
+        for (host, failover) in self.members_on(machines, only)? {
             if failover.drained {
                 let resumed = Failover {
                     drained: false,
@@ -409,15 +419,32 @@ impl<'a> Edit<'a> {
         members.ok_or_else(|| FailoverRejection::UnknownName { name: name.clone() })
     }
 
-    /// The hosts of failover names on `machines`; at least one on each.
-    fn members_on(&mut self, machines: &[Machine]) -> Result<Members<'a>, FailoverRejection> {
+    /// The hosts of all failover names, or of `only` that one, on `machines`; at least one on each.
+    fn members_on(
+        &mut self,
+        machines: &[Machine],
+        only: Option<&'a Hostname>,
+    ) -> Result<Members<'a>, FailoverRejection> {
         let hosts = self.hosts;
-        let is_unused = |it: &&Machine| hosts.members_on(std::slice::from_ref(it)).is_empty();
-        match machines.iter().find(is_unused).cloned() {
-            Some(Machine::Address(address)) => Err(FailoverRejection::UnknownAddress { address }),
-            Some(Machine::Name(name)) => Err(FailoverRejection::UnknownMachine { name }),
-            None => Ok(self
-                .rely_on(hosts.members_on(machines).into_iter())
+        if let Some(name) = only {
+            self.members(name)?;
+        }
+        let is_unused = |machine: &&Machine| {
+            hosts
+                .members_on(std::slice::from_ref(machine), only)
+                .is_empty()
+        };
+        match (machines.iter().find(is_unused).cloned(), only) {
+            (Some(machine), Some(name)) => Err(FailoverRejection::NotListed {
+                name: name.clone(),
+                machine,
+            }),
+            (Some(Machine::Address(address)), None) => {
+                Err(FailoverRejection::UnknownAddress { address })
+            }
+            (Some(Machine::Name(name)), None) => Err(FailoverRejection::UnknownMachine { name }),
+            (None, _) => Ok(self
+                .rely_on(hosts.members_on(machines, only).into_iter())
                 .unwrap_or_default()),
         }
     }

@@ -9,6 +9,7 @@ use super::decide::in_one_list;
 use super::policy::Mode;
 use super::rejection::{FailoverLimit, FailoverRejection};
 use super::site_verdicts;
+use super::table::TargetState;
 use super::verdict::{Judgement, Target, Verdict};
 use crate::change::Event;
 use crate::change::plan::Touched;
@@ -94,11 +95,20 @@ impl FailoverPlan {
                     let names = state.hosts.iter().map(|host| host.hostname.clone());
                     plan.names.extend(names);
                 }
-                let verdict = Arc::new(judgement.verdict(old, now));
-                plan.verdicts.insert(target.clone(), Some(verdict));
+                let mut verdict = judgement.verdict(old, now);
+                let state = before.get(target).or(of_site.as_ref());
+                let is_drained = state.is_some_and(TargetState::is_drained);
+                if !verdict.is_up() && is_drained && hosts.has_quiet_drains() {
+                    verdict.falls = verdict.falls.saturating_sub(1);
+                }
+                plan.verdicts
+                    .insert(target.clone(), Some(Arc::new(verdict)));
                 plan.judgements.push(judgement.clone());
                 Ok(())
             })?;
+            if hosts.has_quiet_drains() {
+                plan.end_waits_of_resumed(&before, touched);
+            }
             plan.delete_unused_verdicts(hosts, touched, &after);
         }
         if has_policy || hosts.has_policies() {
@@ -108,6 +118,35 @@ impl FailoverPlan {
             plan.names.extend(selected.map(|it| it.hostname.clone()));
         }
         Ok(plan)
+    }
+
+    /// Takes the falls from each target that is down, and of which the change resumes a host. It is then up as soon as it
+    /// passes its check.
+    fn end_waits_of_resumed(
+        &mut self,
+        targets: &BTreeMap<Target, TargetState>,
+        touched: &TouchedHosts,
+    ) {
+        let is_resumed = |host: &Arc<Host>| {
+            let after = touched
+                .get(&host.id)
+                .and_then(|change| change.after.as_ref());
+            host.is_drained() && after.is_some_and(|after| !after.is_drained())
+        };
+        for (target, state) in targets {
+            if let Some(verdict) = &state.verdict
+                && !verdict.is_up()
+                && state.hosts.iter().any(is_resumed)
+            {
+                let forgiven = Verdict {
+                    falls: 0,
+                    ..Verdict::clone(verdict)
+                };
+                self.verdicts
+                    .entry(target.clone())
+                    .or_insert(Some(Arc::new(forgiven)));
+            }
+        }
     }
 
     /// Deletes the verdicts on targets that no list has after the change, except the site verdicts that stay.

@@ -60,7 +60,8 @@ pub enum Mode {
         /// The host counts as healthy since this time at the earliest.
         since: Timestamp,
     },
-    /// As `Failback`, for a service of which only the elected instance passes the check: hosts that are down are normal.
+    /// The name follows the one instance that passes the check, also at a node without a majority. Hosts that are down are
+    /// normal.
     Elected,
     /// As `Failback`, and a node without a majority moves the name by its own probes.
     Autonomous,
@@ -120,9 +121,17 @@ pub enum InvalidPolicy {
         "`{input}` is not a host for a check: write a hostname without a port, as in app.example.com"
     )]
     Host { input: String },
-    /// A TCP check sends no request.
+    /// A check cannot send this text.
     #[error(
-        "a TCP check has no status, text or host: leave them out, or use http:PORT/path or https:PORT/path"
+        "a check cannot send `{input}`: write up to {CHECK_TEXT_BYTES_MAX} bytes, with the escapes \\r, \\n, \\t, \\\\ and \\xHH"
+    )]
+    Send { input: String },
+    /// A text to send lacks the rest of its check.
+    #[error("`send` needs a check with tcp:PORT, and `contains` for the text of the reply")]
+    SendAlone,
+    /// A TCP check sends no HTTP request.
+    #[error(
+        "a TCP check has no status or host: leave them out, or use http:PORT/path or https:PORT/path"
     )]
     OptionsWithoutHttp,
     /// A text is not a number of milliseconds.
@@ -235,6 +244,11 @@ impl Mode {
         matches!(self, Self::Stay { .. } | Self::Elected)
     }
 
+    /// Whether a node without a majority moves the name by its own probes.
+    pub const fn needs_no_quorum(self) -> bool {
+        matches!(self, Self::Autonomous | Self::Elected)
+    }
+
     /// Checks that a host of this mode has a check if it needs one.
     pub const fn fits(self, check: Option<&Check>) -> Result<(), InvalidPolicy> {
         match (self, check) {
@@ -339,6 +353,11 @@ impl HostFields {
     /// Its mode, if it has a failover.
     pub fn mode(&self) -> Option<Mode> {
         self.failover().map(|failover| failover.mode)
+    }
+
+    /// Whether it has a mode that [needs no quorum](Mode::needs_no_quorum).
+    pub fn needs_no_quorum(&self) -> bool {
+        self.mode().is_some_and(Mode::needs_no_quorum)
     }
 
     /// Whether it is out of all answers for maintenance.

@@ -21,6 +21,14 @@ pub enum FailoverRejection {
         "{name} is no host with an address of a failover name: list the addresses with `failover show`"
     )]
     UnknownMachine { name: Hostname },
+    /// A failover name has no address of a machine.
+    #[error(
+        "{machine} is not among the addresses of {name}: list them with `failover show {name}`"
+    )]
+    NotListed {
+        name: Hostname,
+        machine: super::Machine,
+    },
     /// The name has an enabled host without a policy that the command omits.
     #[error(
         "{name} also has the address {address}: add it to the addresses of the name, or delete that host"
@@ -126,6 +134,7 @@ impl FailoverRejection {
         match self {
             Self::UnknownName { .. }
             | Self::UnknownAddress { .. }
+            | Self::NotListed { .. }
             | Self::UnknownMachine { .. } => "NO_FAILOVER",
             Self::OtherAddress { .. } | Self::Alias { .. } => "OTHER_ADDRESS",
             Self::OtherSite { .. } | Self::SeveralLists { .. } | Self::OtherSiteReturns { .. } => {

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use super::alone::Own;
 use super::policy::{Mode, Priority, Site};
-use super::site_verdicts::are_autonomous;
+use super::site_verdicts::all_have_mode;
 use super::sticky_pool::StickyPool;
 use super::verdict::{Target, Verdict};
 use crate::host::Host;
@@ -177,8 +177,9 @@ impl Projection {
     ) -> Selection {
         let hosts: Vec<_> = hosts.collect();
         let own = self.own_verdicts().filter(|own| own.decide(&hosts, site));
-        let site_judges =
-            own.is_none() && self.allows_site_verdicts() && are_autonomous(&hosts, site);
+        let site_judges = own.is_none()
+            && self.allows_site_verdicts()
+            && all_have_mode(&hosts, site, |mode| mode == Mode::Autonomous);
         let stored =
             |target: &Target| own.map_or_else(|| self.verdict(target), |own| own.verdict(target));
         // A site without a verdict of its own follows that on the target of the list.
@@ -416,7 +417,7 @@ impl Candidate {
         self.rank(&[], [None, None])
     }
 
-    fn family(&self) -> &'static str {
+    pub(super) fn family(&self) -> &'static str {
         let is_v4 = self.host.address().is_some_and(|it| it.ip().is_ipv4());
         if is_v4 { "IPv4" } else { "IPv6" }
     }

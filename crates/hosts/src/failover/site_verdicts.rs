@@ -164,14 +164,18 @@ impl Target {
     }
 }
 
-/// Whether the nodes of `site` may select among `hosts`, which have one hostname, by their own probes: all enabled hosts that
-/// they could publish are autonomous.
-pub(super) fn are_autonomous(hosts: &[&Arc<Host>], site: Option<&Site>) -> bool {
+/// Whether `hosts`, which have one hostname, include an enabled one that the nodes of `site` could publish, and all of those
+/// have a `wanted` mode.
+pub(super) fn all_have_mode(
+    hosts: &[&Arc<Host>],
+    site: Option<&Site>,
+    wanted: fn(Mode) -> bool,
+) -> bool {
     let used = hosts
         .iter()
         .filter(|host| host.enabled && host.priority_for(site).is_some());
     let mut modes = used.map(|host| host.mode()).peekable();
-    modes.peek().is_some() && modes.all(|mode| mode == Some(Mode::Autonomous))
+    modes.peek().is_some() && modes.all(|mode| mode.is_some_and(wanted))
 }
 
 /// The site verdicts for the new check of a host: an edit must not move a site to an address that it cannot reach.

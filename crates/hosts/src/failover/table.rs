@@ -7,7 +7,7 @@ use imbl::OrdMap;
 
 use super::alone::Own;
 use super::check::Timing;
-use super::policy::{Mode, Site};
+use super::policy::Site;
 use super::sticky_pool::StickyPool;
 use super::verdict::{Target, Verdict};
 use crate::digest::{Fingerprint, Sum};
@@ -48,6 +48,11 @@ impl TargetState {
     /// Whether the target is up.
     pub fn is_up(&self) -> bool {
         self.verdict.as_deref().is_none_or(Verdict::is_up)
+    }
+
+    /// Whether all its hosts are drained.
+    pub fn is_drained(&self) -> bool {
+        self.hosts.iter().all(|host| host.is_drained())
     }
 }
 
@@ -161,10 +166,11 @@ impl Projection {
         self.has_policies() && self.failover().of_name(name).next().is_some()
     }
 
-    /// Whether a host at this address is drained.
+    /// Whether this address is in a failover name, and is drained in all of them.
     pub(crate) fn is_drained(&self, address: Address) -> bool {
-        self.policy_hosts()
-            .any(|host| host.data == address && host.is_drained())
+        let members = self.policy_hosts().filter(|host| host.failover().is_some());
+        let mut members = members.filter(|host| host.data == address).peekable();
+        members.peek().is_some() && members.all(|host| host.is_drained())
     }
 
     /// Whether `other` is known to have the same hosts with a policy, verdicts and sticky pools. O(1): it compares
@@ -200,6 +206,12 @@ impl Projection {
         level.is_some_and(|level| level.format >= FormatLevel::LASTING_STICKY_POOLS)
     }
 
+    /// Whether a drained target collects no falls, and a resume ends its recovery wait.
+    pub(super) fn has_quiet_drains(&self) -> bool {
+        let level = self.position().level;
+        level.is_some_and(|level| level.format >= FormatLevel::QUIET_DRAINS)
+    }
+
     /// This earlier state with the verdicts and sticky pools of `other`, since the history has none.
     #[must_use]
     pub fn with_verdicts_of(mut self, other: &Self) -> Self {
@@ -216,7 +228,7 @@ impl Projection {
         self.failover().sticky_pools.values()
     }
 
-    /// All targets of lists and of site verdicts. With own verdicts, a target of an autonomous host has those, and site
+    /// All targets of lists and of site verdicts. With own verdicts, a target of a host that needs no quorum has those, and site
     /// verdicts do not count.
     pub fn targets(&self) -> BTreeMap<Target, TargetState> {
         let mut targets = BTreeMap::new();
@@ -224,10 +236,10 @@ impl Projection {
         let checked = hosts.filter_map(|host| Some((host, host.check()?)));
         for (target, (host, check)) in checked.flat_map(|it| it.0.targets().map(move |to| (to, it)))
         {
-            let own = self
-                .own_verdicts()
-                .filter(|_| host.mode() == Some(Mode::Autonomous));
-            let own = own.map(|own| own.verdict(&target).cloned());
+            let own = match self.own_verdicts() {
+                Some(own) if host.needs_no_quorum() => Some(own.verdict(&target).cloned()),
+                _ => None,
+            };
             let state = targets
                 .entry(target)
                 .or_insert_with_key(|target| TargetState {

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use super::check::Probe;
-use super::http_options::HttpOptions;
 use super::policy::{Priority, Site};
+use super::probe_options::ProbeOptions;
 use crate::digest::{CanonicalEncoder, Fingerprint, Sum};
 use crate::host::Host;
 use crate::limits::FALLS_FORGOTTEN_AFTER;
@@ -45,7 +45,7 @@ pub enum Fault {
     Status,
     /// The answer is not HTTP.
     NotHttp,
-    /// The body lacks the text of the check.
+    /// The body, or the reply of a TCP service, lacks the text of the check.
     Content,
     /// Another cause, or one of a later version.
     Other,
@@ -93,7 +93,7 @@ pub struct Verdict {
     /// The time of its last recovery, also while it is down; 0 before the first.
     pub up_since: Timestamp,
     /// How often it went down without being up for an hour in between; 0 if it has only inherited the verdict of
-    /// the target that it has replaced.
+    /// the target that it has replaced, or was resumed while it was down. A fall during a drain does not count.
     pub falls: u32,
 }
 
@@ -113,7 +113,7 @@ impl Host {
     /// The target of one of its priorities.
     pub fn target_at(&self, priority: &Priority) -> Option<Target> {
         let probe = &self.check()?.probe;
-        let host = probe.options().and_then(HttpOptions::host);
+        let host = probe.options().and_then(ProbeOptions::host);
         Some(Target {
             address: self.address()?,
             probe: probe.clone(),
@@ -184,6 +184,11 @@ impl Fault {
     pub fn from_name(name: &str) -> Self {
         let known = Self::ALL.into_iter().find(|fault| fault.as_str() == name);
         known.unwrap_or(Self::Other)
+    }
+
+    /// Whether the probe has got no reply at all, so that the link may have failed instead of the service.
+    pub const fn lacks_reply(self) -> bool {
+        matches!(self, Self::Timeout | Self::Unreachable)
     }
 
     /// The name of an optional fault; empty for none.
@@ -264,6 +269,11 @@ pub fn hold_down(falls: u32) -> Duration {
     let factor = falls.checked_sub(1).map_or(0, |n| 2_u32.saturating_pow(n));
     let wait = Duration::from_secs(30).saturating_mul(factor);
     wait.min(Duration::from_mins(10))
+}
+
+/// The [`hold_down`] of a target. One that `is_drained` collects no falls, but must not fill the log while it flaps.
+pub fn recovery_wait(falls: u32, is_drained: bool) -> Duration {
+    hold_down(falls.max(is_drained.into()))
 }
 
 impl Verdict {

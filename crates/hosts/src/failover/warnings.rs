@@ -7,7 +7,6 @@ use crate::value::{Address, Hostname};
 
 /// A sentence for each host that a change sends clients to although its address was drained.
 pub(crate) fn ended_drains(before: &Projection, after: &Projection) -> Vec<String> {
-    let drained: Vec<_> = before.policy_hosts().filter(|it| it.is_drained()).collect();
     let mut warnings = Vec::new();
     for host in after
         .policy_hosts()
@@ -17,7 +16,10 @@ pub(crate) fn ended_drains(before: &Projection, after: &Projection) -> Vec<Strin
         let old = before
             .owner_of(address, name)
             .and_then(|id| before.host(id));
-        let is_at_drained = || drained.iter().any(|other| other.data == *address);
+        let is_at_drained = || {
+            host.address()
+                .is_some_and(|address| before.is_drained(address))
+        };
         if old.map_or_else(is_at_drained, |old| old.is_drained()) {
             warnings.push(format!(
                 "the drain of {address} ends for {name}: if it is still under maintenance, run `router-hosts failover \

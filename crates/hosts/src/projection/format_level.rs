@@ -63,6 +63,12 @@ impl FormatLevel {
     /// The first format in which a site can have its own verdict on a target of the list without a site.
     pub const SITE_VERDICTS: u32 = 17;
 
+    /// The first format with TCP checks that send or look for a text.
+    pub const TCP_TEXTS: u32 = 18;
+
+    /// The first format in which a drained target collects no falls, and a resume ends its recovery wait.
+    pub const QUIET_DRAINS: u32 = 18;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

@@ -1,7 +1,9 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
+mod contradictions;
 mod own_moves;
 
+use self::contradictions::mark_contradictions;
 use self::own_moves::add_own_moves;
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
@@ -28,8 +30,8 @@ use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optio
 use proto::failover::failover_service_server::FailoverService;
 use proto::failover::{
     Answer, ChangeFailoverIfRequest, ChangeFailoverResponse, DeleteFailoverRequest,
-    DrainAddressRequest, ExplainRequest, ExplainResponse, MachinesRequest, NodeAnswer,
-    PreviewFailoverResponse, ResumeAddressRequest, ReturnFailoverListRequest,
+    DrainAddressRequest, ExplainRequest, ExplainResponse, MachinesRequest, NameMachinesRequest,
+    NodeAnswer, PreviewFailoverResponse, ResumeAddressRequest, ReturnFailoverListRequest,
     ReturnFailoverRequest, SetFailoverRequest, ShowFailoverRequest, ShowFailoverResponse,
 };
 use proto::v1::Warning;
@@ -84,6 +86,18 @@ impl FailoverService for FailoverApi {
 
     async fn resume_machines(&self, request: Request<MachinesRequest>) -> Changed {
         self.change(request.map(|it| it.try_into().map(FailoverCommand::resume)))
+            .await
+    }
+
+    async fn drain_name(&self, request: Request<NameMachinesRequest>) -> Changed {
+        let drain = |(name, machines)| FailoverCommand::DrainName { name, machines };
+        self.change(request.map(|message| message.try_into().map(drain)))
+            .await
+    }
+
+    async fn resume_name(&self, request: Request<NameMachinesRequest>) -> Changed {
+        let resume = |(name, machines)| FailoverCommand::ResumeName { name, machines };
+        self.change(request.map(|message| message.try_into().map(resume)))
             .await
     }
 
@@ -154,6 +168,7 @@ impl FailoverService for FailoverApi {
             add_own_moves(&mut message.names, &self.cluster.polled());
         }
         self.observers.add_opinions(&mut message).await;
+        mark_contradictions(&mut message.names, hosts);
         Ok(self.hosts.respond(message, &view))
     }
 
@@ -268,10 +283,7 @@ impl FailoverApi {
             effects.sites.clear();
         }
         // The caller has asked for a resume, and for each move.
-        let is_resume = matches!(
-            command,
-            FailoverCommand::Resume { .. } | FailoverCommand::ResumeAll { .. }
-        );
+        let is_resume = command.is_resume();
         effects.found.remove(|it| is_intended(&command, it));
         let of_failover = &mut effects.found.of_failover;
         of_failover.retain(|(reason, _)| !is_resume && *reason != WarningCode::StayEnds);
@@ -294,7 +306,9 @@ impl FailoverApi {
             }
         }
         if let Some(hosts) = after.as_ref().filter(|_| !is_resume) {
-            let left = hosts.undrained_families(&command.machines()).into_iter();
+            let left = hosts
+                .undrained_families(&command.machines(), command.only_name())
+                .into_iter();
             warnings.extend(left.map(|it| warning(WarningCode::OtherFamily, it)));
         }
         // The change has succeeded. A node that is behind must not show the state before it.
@@ -339,10 +353,7 @@ impl FailoverApi {
         hosts: &Projection,
     ) -> Command {
         let nodes = self.cluster.polled();
-        let is_drain = matches!(
-            command,
-            FailoverCommand::Drain { .. } | FailoverCommand::DrainAll { .. }
-        );
+        let is_drain = command.is_drain();
         let mut sites = vacant_sites(hosts, &nodes);
         if !(is_drain || matches!(command, FailoverCommand::Delete { .. })) {
             sites.clear();
@@ -527,7 +538,7 @@ impl FailoverApi {
         let all = [
             (
                 probe.is_some()
-                    && set.mode() != Mode::Autonomous
+                    && !set.mode().needs_no_quorum()
                     && self.handles.members.voters().len() == 2,
                 WarningCode::NoThirdVote,
                 "the cluster has two voters, so no name moves while one of them is down: add a tiebreaker (`router-hosts cluster vote add`) or a witness, \
@@ -619,12 +630,14 @@ fn names_of<'a>(command: &'a FailoverCommand, hosts: &'a Projection) -> Vec<&'a 
         FailoverCommand::Set(set) => vec![set.name()],
         FailoverCommand::Delete { name, .. }
         | FailoverCommand::Return { name }
-        | FailoverCommand::ReturnList { name, .. } => vec![name],
+        | FailoverCommand::ReturnList { name, .. }
+        | FailoverCommand::DrainName { name, .. }
+        | FailoverCommand::ResumeName { name, .. } => vec![name],
         FailoverCommand::Drain { .. }
         | FailoverCommand::Resume { .. }
         | FailoverCommand::DrainAll { .. }
         | FailoverCommand::ResumeAll { .. } => {
-            let members = hosts.members_on(&command.machines()).into_iter();
+            let members = hosts.members_on(&command.machines(), None).into_iter();
             let mut names = Vec::from_iter(members.map(|host| &host.hostname));
             names.dedup();
             names

@@ -426,9 +426,10 @@ const fn record_code(rejection: &hosts::RecordRejection) -> Code {
 const fn failover_code(rejection: &FailoverRejection) -> Code {
     use FailoverRejection as Is;
     match rejection {
-        Is::UnknownName { .. } | Is::UnknownAddress { .. } | Is::UnknownMachine { .. } => {
-            Code::NotFound
-        }
+        Is::UnknownName { .. }
+        | Is::UnknownAddress { .. }
+        | Is::UnknownMachine { .. }
+        | Is::NotListed { .. } => Code::NotFound,
         Is::OtherAddress { .. }
         | Is::OtherSite { .. }
         | Is::SeveralLists { .. }

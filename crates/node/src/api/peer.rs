@@ -41,9 +41,10 @@ use proto::metadata::ACCEPTS_REPEATS;
 use proto::peer::peer_service_server::PeerService;
 use proto::peer::{
     AuthorityKey, CheckReport, ComparePeer, Envelope, FetchAuthorityRequest, FetchSnapshotRequest,
-    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, Reply, RoundTrip,
-    ShareLeasesRequest, ShareLeasesResponse, StatusPeer, TestDestinationsPeer, UninstallRouterPeer,
-    UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer, WatchChecksRequest,
+    ForwardRequest, KeepAuthorityResponse, PeerStatus, ReadIndexReply, RelayRequest, RelayResponse,
+    Reply, RoundTrip, ShareLeasesRequest, ShareLeasesResponse, StatusPeer, TestDestinationsPeer,
+    UninstallRouterPeer, UseVoteFolderRequest, UseVoteFolderResponse, WaitPublishedPeer,
+    WatchChecksRequest,
 };
 use raft_store::blocking::run_blocking;
 use raft_store::log::Log;
@@ -423,6 +424,19 @@ impl PeerService for PeerApi {
         let reports = reports.map(|report| Ok(report.to_wire()));
         let closing = self.closing.clone().cancelled_owned();
         Ok(Response::new(reports.take_until(closing).boxed()))
+    }
+
+    async fn relay(&self, request: Request<RelayRequest>) -> CallResult<RelayResponse> {
+        let from = auth::peer(&request)?;
+        let RelayRequest {
+            route,
+            node,
+            wants_checks,
+        } = request.into_inner();
+        self.check(from, route.as_ref())?;
+        Ok(Response::new(
+            self.handles.peers.relay(node, wants_checks).await,
+        ))
     }
 
     type ShareLeasesStream = BoxStream<'static, Result<ShareLeasesResponse, Status>>;

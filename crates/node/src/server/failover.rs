@@ -5,6 +5,7 @@ use super::core::Core;
 use cluster::tasks::Tasks;
 use futures::future::join;
 use hosts::failover::{Own, Target};
+use monitoring::cluster_status::failover::Opinions;
 use monitoring::http::Sources;
 use node_config::Environment;
 use node_config::config::Config;
@@ -32,7 +33,7 @@ impl Checks {
         environment: &Environment,
         sources: &Sources,
         own: watch::Sender<Own>,
-        failing: watch::Sender<Vec<Target>>,
+        opinions: watch::Sender<Opinions>,
         recoveries: watch::Sender<Vec<(Target, Instant)>>,
     ) -> Self {
         let report = Report::new(config.site.clone(), config.is_witness);
@@ -71,7 +72,7 @@ impl Checks {
                 found_down: down.map(|it| it.target.clone()).collect(),
                 reached: Reached::read(config, &*environment.store.disk),
                 own_verdicts,
-                failing,
+                opinions,
                 report,
                 counts: Arc::clone(&sources.checks),
             },

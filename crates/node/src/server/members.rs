@@ -2,6 +2,7 @@
 
 use super::core::Core;
 use cluster::tasks::Tasks;
+use hosts::failover::Site;
 use identity::uri_name::ClusterId;
 use membership::certificates::{Authorities, AuthorityKeys, Certificates, SeenCertificates};
 use membership::join::{Enrolment, OwnFiles};
@@ -28,6 +29,8 @@ pub(super) fn build(core: &Core, config: &Config, environment: &Environment) -> 
         .find(|it| it.id == config.id && !config.forms);
     let membership = Membership::new(MembershipParts {
         own: config.id,
+        site: Site::text_of(config.site.as_ref()),
+        is_witness: config.is_witness,
         address: config.peer_address().to_owned(),
         first_address: joined.map(|it| it.address.clone()),
         data_dir: config.data_dir.clone(),

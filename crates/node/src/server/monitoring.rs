@@ -10,6 +10,7 @@ use hosts::shell::Shell;
 use monitoring::alarms::{Alarms, Courier, SharedGossip, TextFile};
 use monitoring::client_certificates::ClientCertificates;
 use monitoring::cluster_status::StatusCollector;
+use monitoring::cluster_status::failover::Opinions;
 use monitoring::cluster_view::ClusterView;
 use monitoring::http::{self, Calls, Sources};
 use monitoring::peer_monitor::PeerMonitor;
@@ -33,7 +34,7 @@ use tokio_util::sync::CancellationToken;
 #[derive(Default)]
 pub(super) struct Senders {
     pub(super) view: watch::Sender<ClusterView>,
-    pub(super) failing_targets: watch::Sender<Vec<Target>>,
+    pub(super) opinions: watch::Sender<Opinions>,
     pub(super) recoveries: watch::Sender<Vec<(Target, Instant)>>,
     pub(super) delivery_errors: watch::Sender<HashMap<String, String>>,
     pub(super) vips: watch::Sender<Option<Vec<(VirtualAddress, Instant)>>>,
@@ -81,7 +82,7 @@ pub(super) fn build(
         hooks: channels.hooks.reports.subscribe(),
         alarm_hooks: channels.alarms.reports.subscribe(),
         own_verdicts: channels.file.own.subscribe(),
-        failing_targets: senders.failing_targets.subscribe(),
+        opinions: senders.opinions.subscribe(),
         recoveries: senders.recoveries.subscribe(),
         view: senders.view.subscribe(),
         alarms: channels.alarms.seen.subscribe(),

@@ -87,14 +87,14 @@ impl Node {
         );
         let enrolment = members::build(&core, &config, &environment);
         let membership = Arc::clone(&enrolment.membership);
-        let (own, failing) = (channels.file.own.clone(), senders.failing_targets);
+        let own = channels.file.own.clone();
         let checks = Checks::new(
             &core,
             &config,
             &environment,
             &sources,
             own,
-            failing,
+            senders.opinions,
             senders.recoveries,
         );
         let leases = LeaseParts::new(&core, &config, &environment, &channels, senders.leases);

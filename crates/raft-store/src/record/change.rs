@@ -95,6 +95,9 @@ pub fn change_format(change: &Change) -> u32 {
         Event::PolicyChanged { old, new, .. } => {
             policy_format(old.as_deref()).max(policy_format(new.as_deref()))
         }
+        Event::Judged { judgement, .. } if judgement.target.probe.has_tcp_texts() => {
+            super::TCP_TEXTS
+        }
         Event::Judged { judgement, .. } if judgement.target.probe.options().is_some() => {
             super::CHECK_OPTIONS
         }

@@ -19,7 +19,7 @@ use super::update::NameUpdateShape;
 use super::wire::{DecodeError, FieldError, encoded, message, versioned};
 use super::{
     CHECK_OPTIONS, EXACT, FAILOVER, FIRST, LINES, LOGINS, RECORDS, RECOVERY, RESERVATIONS,
-    SETTINGS, SITES, SNAPSHOTS, TRUST, WITHDRAWN,
+    SETTINGS, SITES, SNAPSHOTS, TCP_TEXTS, TRUST, WITHDRAWN,
 };
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -27,6 +27,7 @@ use crate::limits::COMMAND_BYTES_MAX;
 pub fn command_format(command: &Command) -> u32 {
     match command {
         Command::Moving(edit) => command_format(edit),
+        _ if has_tcp_texts(command) => TCP_TEXTS,
         _ if has_mac(command) => RESERVATIONS,
         _ if has_new_update(command) => hosts::FormatLevel::UPDATES,
         Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
@@ -95,6 +96,26 @@ pub fn command_format(command: &Command) -> u32 {
         Command::Trust(TrustCommand::IssuePinnedKey { .. }) => SETTINGS,
         Command::Trust(TrustCommand::ChangeRouterKey(_)) => super::ROUTER_KEYS,
         Command::Trust(_) => TRUST,
+    }
+}
+
+/// Whether it has a TCP check with texts, which an earlier member cannot read.
+fn has_tcp_texts(command: &Command) -> bool {
+    let has_texts = |host| host_format(host) == TCP_TEXTS;
+    match command {
+        Command::Failover(FailoverCommand::Set(set))
+        | Command::FailoverIf {
+            command: FailoverCommand::Set(set),
+            ..
+        } => set.check().is_some_and(|check| check.probe.has_tcp_texts()),
+        Command::ImportHosts { rows, .. } => rows.iter().any(|row| has_texts(&row.host)),
+        Command::Edits(edits) => edits.iter().any(|edit| match edit {
+            HostEdit::Add(host)
+            | HostEdit::AddExpiring { host, .. }
+            | HostEdit::Replace { fields: host, .. } => has_texts(host),
+            HostEdit::Update { .. } | HostEdit::Delete { .. } => false,
+        }),
+        _ => false,
     }
 }
 

@@ -22,7 +22,7 @@ pub use self::verdict::{
 };
 use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
-use super::{CHECK_OPTIONS, FAILOVER, FIRST, SITES};
+use super::{CHECK_OPTIONS, FAILOVER, FIRST, SITES, TCP_TEXTS};
 
 /// The oldest format that supports a policy.
 pub(crate) fn policy_format(policy: Option<&Policy>) -> u32 {
@@ -30,6 +30,7 @@ pub(crate) fn policy_format(policy: Option<&Policy>) -> u32 {
     let check = policy.and_then(|it| it.failover.as_ref()?.check.as_ref());
     match policy {
         None => FIRST,
+        Some(_) if check.is_some_and(|check| check.probe.has_tcp_texts()) => TCP_TEXTS,
         Some(_) if check.is_some_and(Check::has_options) => CHECK_OPTIONS,
         Some(policy) if policy.failover.as_ref().is_some_and(is_new) => SITES,
         Some(_) => FAILOVER,

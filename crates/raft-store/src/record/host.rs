@@ -12,7 +12,7 @@ use super::{RECORDS, RESERVATIONS};
 pub(crate) fn host_format(host: &HostFields) -> u32 {
     let of_policy = policy_format(host.policy.as_deref());
     match (&host.data, host.ttl, host.expires) {
-        _ if host.mac.is_some() => RESERVATIONS,
+        _ if host.mac.is_some() => of_policy.max(RESERVATIONS),
         (Data::Address(_), None, None) => of_policy,
         _ => of_policy.max(RECORDS),
     }

@@ -14,6 +14,7 @@ pub mod forward;
 mod handles;
 pub mod heartbeats;
 pub mod http_client;
+pub mod layout;
 pub mod leader;
 pub mod leader_gone;
 pub mod leadership_transfer;

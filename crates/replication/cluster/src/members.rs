@@ -60,6 +60,12 @@ pub fn is_suspended(node: &NodeStatus) -> bool {
     node.memory.as_ref().is_some_and(|memory| memory.suspended)
 }
 
+/// Whether the node writes no hosts file.
+pub fn is_witness(node: &NodeStatus) -> bool {
+    let published = node.published.as_ref();
+    published.is_some_and(|published| published.path.is_empty())
+}
+
 /// Whether one of this many reliable learners gets a vote next to this many voting nodes. The third vote of two nodes
 /// does not count: it leaves when a third node votes.
 pub const fn is_due(voters: usize, learners: usize) -> bool {

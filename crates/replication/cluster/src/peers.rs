@@ -15,6 +15,7 @@ mod network;
 mod partial_links;
 mod pre_vote;
 mod record_formats;
+mod relay;
 mod removal;
 mod round_trips;
 #[cfg(test)]
@@ -42,6 +43,7 @@ use proto::peer::Route;
 use proto::peer::peer_service_client::PeerServiceClient;
 use raft_store::raft::Member;
 use record_formats::ReportedFormat;
+pub use relay::RELAY_TIME;
 pub use removal::Exclusion;
 use removal::Removal;
 use round_trips::RoundTrips;

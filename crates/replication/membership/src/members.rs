@@ -25,6 +25,7 @@ use guards::check_removal;
 use crate::certificates::Authorities;
 use cluster::alone::Marker;
 use cluster::clock_skew::Clocks;
+use cluster::layout::Place;
 use cluster::leadership_transfer::{successor, transfer_to};
 use cluster::members::is_suspended;
 use cluster::peers::Peers;
@@ -54,6 +55,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 #[derive(Debug)]
 pub struct Membership {
     own: u64,
+    place: Place,
+    is_witness: bool,
     raft: Raft,
     peers: Arc<Peers>,
     clocks: watch::Receiver<Clocks>,
@@ -77,6 +80,10 @@ pub struct Membership {
 pub struct MembershipParts {
     /// The id of this node.
     pub own: u64,
+    /// Its site; empty for none.
+    pub site: String,
+    /// Whether it writes no hosts file.
+    pub is_witness: bool,
     /// Its address for the others, `HOST:PORT`.
     pub address: String,
     /// The address with which it has joined; `None` for a node that forms the cluster.
@@ -126,6 +133,8 @@ impl Membership {
     pub fn new(parts: MembershipParts) -> Self {
         let MembershipParts {
             own,
+            site,
+            is_witness,
             address,
             first_address,
             data_dir,
@@ -141,6 +150,8 @@ impl Membership {
         } = parts;
         Self {
             own,
+            place: Place::of(own, &site, is_witness),
+            is_witness,
             raft,
             peers,
             clocks,
@@ -158,12 +169,12 @@ impl Membership {
         }
     }
 
-    /// Keeps the peers equal to the members in the log, promotes learners, corrects addresses, and gives two nodes a
+    /// Keeps the peers equal to the members in the log, gives and moves votes, corrects addresses, and gives two nodes a
     /// third vote. Returns when Raft ends.
     pub async fn run(self: Arc<Self>) {
         tokio::select! {
             () = self.follow() => {}
-            () = self.promote_learners() => {}
+            () = self.arrange_votes() => {}
             () = self.correct_addresses() => {}
             () = self.keep_third_vote() => {}
         }

@@ -122,6 +122,23 @@ impl Effect {
         if waited.is_none() {
             return Probed::Same;
         }
+        self.take_names(shown)
+    }
+
+    /// Whether a resumed address gets the verdict "up" in a moment.
+    pub fn awaits_return(&self) -> bool {
+        Names::are_returning(&self.names)
+    }
+
+    /// Gives its names their state in `shown`, which may have other names, too.
+    pub fn update_names(&mut self, mut shown: Names) -> Probed {
+        shown
+            .names
+            .retain(|new| self.names.iter().any(|old| old.name == new.name));
+        self.take_names(shown)
+    }
+
+    fn take_names(&mut self, shown: Names) -> Probed {
         let before = std::mem::replace(&mut self.names, shown.names);
         let [before, after] = [&before, &self.names].map(|it| it.iter().map(Name::resolves));
         match before.eq(after) {
@@ -172,6 +189,12 @@ impl Report for FailoverChanged {
             }
             FailoverCommand::ResumeAll { machines } => {
                 Some(format!("{} resumed", subject(machines)))
+            }
+            FailoverCommand::DrainName { name, machines } => {
+                Some(format!("{} drained for {name}", subject(machines)))
+            }
+            FailoverCommand::ResumeName { name, machines } => {
+                Some(format!("{} resumed for {name}", subject(machines)))
             }
             FailoverCommand::Delete { name, site } => Some(match site {
                 Some(site) => format!("{name} has no failover in {site}"),

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::table::{Table, header, record};
 use crate::{Page, Report};
+use findings::faults::failover::TWO_PRIMARIES_REMEDY;
 use hosts::counted;
 use hosts::failover::SetFailover;
 use proto::failover as pb;
@@ -96,7 +97,40 @@ impl Names {
         let is_over = waited >= (probes + REPORT_TIME).min(OPINION_TIME_MAX);
         (is_over
             || (self.has_opinions(set) && !self.list_of(set).any(|it| self.awaits_verdict(it))))
-        .then(|| [self.unprobed(), self.unpassed(set), self.redirected(set)].concat())
+        .then(|| {
+            [
+                self.unprobed(),
+                self.unpassed(set),
+                self.redirected(set),
+                self.rival_primaries(),
+            ]
+            .concat()
+        })
+    }
+
+    /// A sentence for each elected list in which more than one server passes the check.
+    fn rival_primaries(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for name in &self.names {
+            let addresses = &name.answer.rival_primaries;
+            if !addresses.is_empty() {
+                sentences.push(format!(
+                    "{} pass the check of {}, which only the primary may pass: {TWO_PRIMARIES_REMEDY}",
+                    findings::listed(addresses),
+                    name.name
+                ));
+            }
+        }
+        sentences
+    }
+
+    /// Whether a resumed address of `names` passes its check, and gets the verdict "up" in a moment.
+    pub(super) fn are_returning(names: &[Name]) -> bool {
+        let usual = names
+            .iter()
+            .filter(|name| name.answer.rival_primaries.is_empty());
+        let mut candidates = usual.flat_map(|name| &name.candidates);
+        candidates.any(|host| host.wait_seconds == Some(0) && host.standing != Standing::Drained)
     }
 
     /// Whether the opinions on an address call for another verdict at once.
@@ -110,7 +144,9 @@ impl Names {
         let is_stranded = |name: &Name| {
             name.answer.why == AnswerReason::AllDown && name.candidates.contains(host)
         };
+        let has_rival = |name: &Name| name.answer.rival_primaries.contains(&host.address);
         match host.wait_seconds {
+            Some(_) if self.names.iter().any(has_rival) => false,
             Some(seconds) => seconds == 0 || self.names.iter().any(is_stranded),
             None => {
                 host.verdict == Some(TargetVerdict::Up)
@@ -208,7 +244,7 @@ impl Names {
         if let ([only], 2..) = (&present[..], self.observers.len()) {
             text.push_str(&format!("{only} is the only observer\n"));
         }
-        for sentence in self.unprobed() {
+        for sentence in [self.unprobed(), self.rival_primaries()].concat() {
             text.push_str(&crate::user_command::in_message(format!("{sentence}\n")));
         }
         text
@@ -290,11 +326,12 @@ impl Report for OneName {
     fn table(&self, page: Page) -> String {
         let sites = self.0.names.iter().map(|name| {
             let is_vacant = name.site.as_ref().is_some_and(|it| self.0.lacks_site(it));
+            let is_failing = name.answer.is_failing;
             let table = Table::of(&name.candidates)
                 .fixed("ORDER", |host| cell(host.priority))
                 .fixed("ADDRESS", |host| &host.address)
                 .flowing("CHECK", |host| cell(host.check.as_ref()))
-                .fixed("VERDICT", move |host| verdict(host, is_vacant))
+                .fixed("VERDICT", move |host| verdict(host, is_vacant, is_failing))
                 .spare("SINCE", |host| cell(host.since.as_ref()))
                 .flowing("OBSERVERS", |host| cell(Some(opinions(&host.observations))))
                 .text(page);
@@ -315,8 +352,10 @@ fn heading(name: &Name) -> String {
         text.push_str(&format!(" since {since} (revision {revision})"));
     }
     let answer = &name.answer;
-    let has_remark =
-        answer.decided_by.is_some() || answer.lost_family.is_some() || answer.last_known;
+    let has_remark = answer.decided_by.is_some()
+        || answer.lost_family.is_some()
+        || answer.last_known
+        || answer.is_failing;
     if answer.why == AnswerReason::FirstChoice && !has_remark {
         return text;
     }
@@ -324,10 +363,14 @@ fn heading(name: &Name) -> String {
 }
 
 /// The cell VERDICT: the verdict, then `drained` or `disabled`. `is_vacant`: no node has the site of the list.
-fn verdict(candidate: &Candidate, is_vacant: bool) -> String {
+/// `is_failing`: the observers contradict the verdict on the answer.
+fn verdict(candidate: &Candidate, is_vacant: bool, is_failing: bool) -> String {
     let redirect = candidate.redirect().map(|code| format!("up ({code})"));
     let verdict = match candidate.verdict {
         Some(TargetVerdict::Up) if is_vacant || is_not_allowed(candidate) => Some("unchecked"),
+        Some(TargetVerdict::Up) if is_failing && candidate.standing == Standing::Answer => {
+            Some("was up")
+        }
         Some(TargetVerdict::Up) => redirect.as_deref().or(Some("up")),
         verdict => verdict.map(TargetVerdict::as_str),
     };
@@ -339,14 +382,18 @@ fn verdict(candidate: &Candidate, is_vacant: bool) -> String {
 
 /// A line about an address that has recovered and still counts as down.
 fn wait(candidate: &Candidate) -> Option<String> {
+    let address = &candidate.address;
     let time = match candidate.wait_seconds? {
+        0 => return None,
+        _ if candidate.standing == Standing::Drained => {
+            return Some(format!("{address} is up again; a resume ends its wait\n"));
+        }
         seconds @ ..60 => format!("{seconds} s"),
         seconds => format!("{} min", seconds / 60),
     };
     let falls = counted(candidate.falls, "fall");
     Some(format!(
-        "{} is up again; waits {time} after {falls}\n",
-        candidate.address
+        "{address} is up again; waits {time} after {falls}\n"
     ))
 }
 

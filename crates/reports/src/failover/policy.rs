@@ -14,7 +14,7 @@ pub struct CheckOptions {
     /// The HTTP statuses that pass, such as `200-299,401`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<String>,
-    /// The text that the body must have.
+    /// The text that the reply must have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub contains: Option<String>,
     /// The `Host` and the TLS server name.
@@ -23,11 +23,14 @@ pub struct CheckOptions {
     /// How long probes must fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub down_after_ms: Option<u32>,
+    /// The text that a TCP check sends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub send: Option<String>,
 }
 
 impl From<&v1::Check> for CheckOptions {
     fn from(check: &v1::Check) -> Self {
-        let texts = [&check.status, &check.contains, &check.host];
+        let texts = [&check.status, &check.contains, &check.host, &check.send];
         Self::new(
             texts.map(|it| it.clone().unwrap_or_default()),
             check.down_after_ms,
@@ -37,15 +40,16 @@ impl From<&v1::Check> for CheckOptions {
 
 impl CheckOptions {
     /// Its columns in CSV.
-    pub(super) const FIELDS: [&str; 4] = ["status", "contains", "host", "down_after_ms"];
+    pub(super) const FIELDS: [&str; 5] = ["status", "contains", "host", "down_after_ms", "send"];
 
-    pub(super) fn new(texts: [String; 3], down_after_ms: Option<u32>) -> Self {
-        let [status, contains, host] = texts.map(some);
+    pub(super) fn new(texts: [String; 4], down_after_ms: Option<u32>) -> Self {
+        let [status, contains, host, send] = texts.map(some);
         Self {
             status,
             contains,
             host,
             down_after_ms,
+            send,
         }
     }
 
@@ -54,6 +58,7 @@ impl CheckOptions {
         let time = |millis: u32| Duration::from_millis(millis.into());
         let parts = [
             self.status.as_ref().map(|it| format!("status {it}")),
+            self.send.as_ref().map(|text| format!("send `{text}`")),
             self.contains.as_ref().map(|it| format!("contains `{it}`")),
             self.host.as_ref().map(|it| format!("host {it}")),
             self.down_after_ms
@@ -82,6 +87,7 @@ pub(crate) fn summary(policy: &PolicyRecord) -> String {
         contains: options.policy_contains,
         host: options.policy_host,
         down_after_ms: options.policy_down_after_ms,
+        send: options.policy_send,
     };
     parts.extend(options.words());
     let mode = policy.policy_mode.map(FailoverMode::from);

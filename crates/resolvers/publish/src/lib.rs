@@ -160,7 +160,7 @@ pub struct PublishOptions {
     pub entries: watch::Receiver<ResolverEntries>,
     /// The rows in Pi-hole's shared list. They leave the file at a stop, so that an edit of the list counts without the node.
     pub listed: Option<watch::Receiver<Arc<[HostFields]>>>,
-    /// The log, whose commit index is flushed before a revision with an autonomous name is written.
+    /// The log, whose commit index is flushed before a revision with an autonomous or elected name is written.
     pub log: Option<Log>,
     /// Named in the file's header: the revision of another cluster's file does not count.
     pub cluster: ClusterId,

@@ -12,7 +12,7 @@ mod servers;
 use std::io::ErrorKind;
 use std::sync::Arc;
 
-use hosts::{HostFields, Projection, RenderOptions, ResolverEntries, Revision, failover};
+use hosts::{HostFields, Projection, RenderOptions, ResolverEntries, Revision};
 use hosts_formats::Rendering;
 use hosts_formats::block::Shadows;
 use hosts_formats::render::Header;
@@ -372,8 +372,7 @@ impl Output {
     /// crash would find a file that is ahead, and could move no name in it before it has a majority again.
     async fn flush_commit(&self, projection: &Projection) -> Result<(), PublishError> {
         let is_new = projection.revision() > self.published.borrow().attempted;
-        let mut modes = projection.policy_hosts().map(|host| host.mode());
-        let is_needed = is_new && modes.any(|mode| mode == Some(failover::Mode::Autonomous));
+        let is_needed = is_new && projection.policy_hosts().any(|host| host.needs_no_quorum());
         let Some(log) = self.options.log.as_ref().filter(|_| is_needed) else {
             return Ok(());
         };

@@ -2,13 +2,11 @@
 
 use crate::call::{Call, checked};
 use crate::error::ApiError;
-use crate::extract::{
-    ChangeOptions, EditOptions, Json, NoOptions, Path, Query, ReadOptions, parsed, text_of,
-};
+use crate::extract::{EditOptions, Json, NoOptions, Path, Query, ReadOptions, parsed, text_of};
 use crate::reply::Reply;
 use client::choices::Wait;
 use client::services::Failover;
-use hosts::failover::{ExpectedList, FailoverCommand, HttpOptions, Machine};
+use hosts::failover::{ExpectedList, FailoverCommand, Machine, ProbeOptions};
 use proto::{failover as pb, v1};
 use reports::failover::{Explanation, FailoverChanged, FailoverPreview, Names};
 use serde::Deserialize;
@@ -70,8 +68,10 @@ pub(crate) struct FailoverSettings {
     timeout_ms: Option<u32>,
     /// The HTTP statuses that pass, such as `200-299,401`. Absent: as before; empty: 200 to 399.
     status: Option<String>,
-    /// A text that the first 16 KiB of the body must have. Absent: as before; empty: none.
+    /// A text that the first 16 KiB of the body, or of the reply to a TCP check, must have. Absent: as before; empty: none.
     contains: Option<String>,
+    /// A text that a TCP check sends, with escapes such as `\r\n`. It needs `contains`, and is kept only together with that.
+    send: Option<String>,
     /// The `Host` and the TLS server name. Absent: as before; empty: the name.
     host: Option<String>,
     /// How long probes must fail; up to 600,000. Absent: as before; 0: two probes.
@@ -83,7 +83,7 @@ pub(crate) struct FailoverSettings {
 }
 
 /// Whether the name returns to a preferred address that has recovered, stays, or follows the elected instance. An
-/// autonomous name returns, and a node without quorum moves it alone.
+/// autonomous name returns. A node without quorum moves an autonomous or an elected name alone.
 #[derive(Deserialize, ToSchema, Copy, Clone, Default)]
 #[serde(rename_all = "lowercase")]
 enum FailoverMode {
@@ -155,14 +155,17 @@ fn set_request(
         timeout_ms,
         status,
         contains,
+        send,
         host,
         down_after_ms,
         mode,
         site,
     } = settings;
-    let has_text = [&status, &contains, &host].into_iter().any(Option::is_some);
+    let has_text = [&status, &contains, &host, &send]
+        .into_iter()
+        .any(Option::is_some);
     if check.is_none() && (has_text || down_after_ms.is_some()) {
-        let message = "status, contains, host and down_after_ms need one";
+        let message = "status, send, contains, host and down_after_ms need one";
         return Err(ApiError::invalid_field("check", message));
     }
     // Each text alone, so that a form can show the error at its field.
@@ -170,10 +173,11 @@ fn set_request(
         (0, "status", &status),
         (1, "contains", &contains),
         (2, "host", &host),
+        (3, "send", &send),
     ] {
         let texts =
             std::array::from_fn(|at| text.as_deref().filter(|_| at == place).unwrap_or_default());
-        HttpOptions::parse(texts).map_err(|fault| ApiError::invalid_field(field, fault))?;
+        ProbeOptions::parse(texts).map_err(|fault| ApiError::invalid_field(field, fault))?;
     }
     if check.is_none() && interval_ms.or(timeout_ms).is_some() {
         return Err(ApiError::invalid_field(
@@ -200,6 +204,7 @@ fn set_request(
             timeout_ms: timeout_ms.unwrap_or(0),
             status,
             contains,
+            send,
             host,
             down_after_ms,
         }),
@@ -259,38 +264,41 @@ pub(crate) async fn return_failover(
     change(call, command, None, wait).await
 }
 
-/// Take addresses out of all their failover names
-#[utoipa::path(post, path = "/addresses/{address}/drain", tag = "failover", params(("address" = String, Path, description = "Addresses or host names, with commas between them."), ChangeOptions),
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DrainOptions {
+    /// Only this failover name. Default: all names of the addresses.
+    name: Option<String>,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
+}
+
+/// Take addresses out of their failover names
+#[utoipa::path(post, path = "/addresses/{address}/drain", tag = "failover", params(("address" = String, Path, description = "Addresses or host names, with commas between them."), DrainOptions),
     responses((status = 200, description = "As `failover drain`.", body = FailoverChanged)))]
 pub(crate) async fn drain_address(
     call: Call,
     Path(address): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(DrainOptions { name, wait }): Query<DrainOptions>,
 ) -> Result<Reply, ApiError> {
-    change(
-        call,
-        FailoverCommand::drain(machines(&address)?),
-        None,
-        wait,
-    )
-    .await
+    let only = name.map(|name| parsed("name", &name)).transpose()?;
+    let command = FailoverCommand::drain(machines(&address)?).limited_to(only);
+    change(call, command, None, wait).await
 }
 
 /// Use drained addresses again
-#[utoipa::path(post, path = "/addresses/{address}/resume", tag = "failover", params(("address" = String, Path, description = "Addresses or host names, with commas between them."), ChangeOptions),
+#[utoipa::path(post, path = "/addresses/{address}/resume", tag = "failover", params(("address" = String, Path, description = "Addresses or host names, with commas between them."), DrainOptions),
     responses((status = 200, description = "As `failover resume`.", body = FailoverChanged)))]
 pub(crate) async fn resume_address(
     call: Call,
     Path(address): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(DrainOptions { name, wait }): Query<DrainOptions>,
 ) -> Result<Reply, ApiError> {
-    change(
-        call,
-        FailoverCommand::resume(machines(&address)?),
-        None,
-        wait,
-    )
-    .await
+    let only = name.map(|name| parsed("name", &name)).transpose()?;
+    let command = FailoverCommand::resume(machines(&address)?).limited_to(only);
+    change(call, command, None, wait).await
 }
 
 fn machines(list: &str) -> Result<Vec<Machine>, ApiError> {

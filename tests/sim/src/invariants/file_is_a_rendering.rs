@@ -1,6 +1,6 @@
 //! A hosts file is always complete, and equals the rendering of the revision in its header for the site of its node
 //! (invariants 2 and 7 of ARCHITECTURE.md). A file that was decided alone may have other undrained addresses of
-//! autonomous names.
+//! autonomous and elected names.
 
 use super::{FinishedRun, Invariant, Step};
 use crate::net::Site;
@@ -77,7 +77,7 @@ impl Invariant for FileIsARendering {
         for ((revision, site), (node, bytes)) in &self.marked {
             let hosts = run.replay.at(*revision);
             let free = hosts.policy_hosts().filter(|host| {
-                host.mode() == Some(Mode::Autonomous)
+                matches!(host.mode(), Some(Mode::Autonomous | Mode::Elected))
                     && !host.is_drained()
                     && host.priority_for(site.as_ref()).is_some()
             });
@@ -92,7 +92,7 @@ impl Invariant for FileIsARendering {
                 });
             if own != shared {
                 return Err(format!(
-                    "n{node} has moved a name alone at revision {revision} that is not autonomous"
+                    "n{node} has moved a name alone at revision {revision} that needs a quorum"
                 ));
             }
         }

@@ -2,6 +2,9 @@
 //!
 //! These are the observers in the verdict, and those that it leaves out although they answer the leader and have reached
 //! the target. Answers are taken from the metrics of openraft, which the judge does not use.
+//!
+//! An elected name must follow its service instead: to the only server that passes where it is reached, and away from a
+//! primary that a node has seen replaced.
 
 use super::Step;
 use crate::clock;
@@ -9,7 +12,7 @@ use crate::machine::Machine;
 use crate::net::Site;
 use crate::services::Services;
 use hosts::Event;
-use hosts::failover::{Judgement, Opinion};
+use hosts::failover::{Fault, Judgement, Mode, Opinion};
 use hosts::trust::node_identity;
 use openraft::TokioInstant;
 use openraft::async_runtime::WatchReceiver as _;
@@ -73,17 +76,21 @@ impl VerdictsHaveAMajority {
     ) -> Result<(), String> {
         for (view, observer) in step.nodes.iter().filter(|(view, _)| !view.first) {
             let appended = observer.entries(view.changed_from..u64::MAX);
-            for judgement in appended.flat_map(|entry| judged_by(view.node, entry)) {
+            let judgements = Vec::from_iter(appended.flat_map(|entry| judged_by(view.node, entry)));
+            for judgement in &judgements {
                 self.count += 1;
+                if follows_its_service(judgement, &judgements, machines) {
+                    continue;
+                }
                 let left_out = machines.iter().filter(|member| {
-                    self.must_count(view.node, member, &judgement, services)
+                    self.must_count(view.node, member, judgement, services)
                         && !judgement
                             .observations
                             .iter()
                             .any(|one| one.observer == format!("n{}", member.id))
                 });
                 let left_out: Vec<_> = left_out.map(|member| member.id).collect();
-                if !has_majority(&judgement, left_out.len()) {
+                if !has_majority(judgement, left_out.len()) {
                     let leader = view.node;
                     return Err(format!(
                         "n{leader} proposes {judgement:?}, without {left_out:?}"
@@ -131,6 +138,33 @@ fn judged_by(leader: Site, entry: &Entry) -> Vec<Judgement> {
         }
         _ => Vec::new(),
     }
+}
+
+/// Whether `judgement` is on an elected name, and finds its primary, or gives the name to another one of `all`.
+fn follows_its_service(judgement: &Judgement, all: &[Judgement], machines: &[Machine]) -> bool {
+    let is_elected = |judgement: &Judgement| {
+        machines.iter().filter_map(Machine::internals).any(|node| {
+            let targets = node.applied.borrow().projection.targets();
+            let mut hosts = targets
+                .get(&judgement.target)
+                .into_iter()
+                .flat_map(|state| &state.hosts);
+            hosts.any(|host| host.mode() == Some(Mode::Elected))
+        })
+    };
+    let count = |wanted: Opinion| {
+        judgement
+            .observations
+            .iter()
+            .filter(|seen| seen.opinion == wanted)
+            .count()
+    };
+    let is_right = if judgement.is_up() {
+        count(Opinion::Up) > count(Opinion::Down(Fault::Refused))
+    } else {
+        count(Opinion::Up) == 0 && all.iter().any(|other| other.is_up() && is_elected(other))
+    };
+    is_right && is_elected(judgement)
 }
 
 fn has_majority(judgement: &Judgement, left_out: usize) -> bool {

@@ -349,7 +349,7 @@ impl Scenario<'_> {
 
     fn set_names(&mut self, node: Site, names: &[(String, Service)]) -> Outcome {
         let check = Check {
-            probe: Probe::Tcp { port: 80 },
+            probe: Probe::tcp(80),
             timing: Timing::new(Some(Duration::from_secs(1)), None)?,
         };
         let mut requests = Vec::new();

@@ -395,7 +395,7 @@ impl Run {
 impl Name {
     fn request(&self) -> Result<SetFailoverRequest, Box<dyn Error>> {
         let check = Check {
-            probe: Probe::Tcp { port: 80 },
+            probe: Probe::tcp(80),
             timing: Timing::new(Some(Duration::from_millis(self.interval_ms)), None)?,
         };
         let pool = |pool: &&[u8]| pool.iter().map(|last| Address::new(ip(*last))).collect();

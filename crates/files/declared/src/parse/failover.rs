@@ -102,6 +102,7 @@ fn check(keys: &Keys<'_>) -> Result<Option<Check>, LineError> {
             "timeout",
             "down-after",
             "status",
+            "send",
             "contains",
             "host",
         ] {
@@ -116,10 +117,12 @@ fn check(keys: &Keys<'_>) -> Result<Option<Check>, LineError> {
     let plain = node.parse(Probe::parse)?;
     let mut probe = plain.clone();
     let text = |key| keys.get(key).map_or(Ok(""), Node::text);
+    let [status, contains, host] = [text("status")?, text("contains")?, text("host")?];
     for (key, texts) in [
-        ("status", [text("status")?, "", ""]),
-        ("contains", [text("status")?, text("contains")?, ""]),
-        ("host", [text("status")?, text("contains")?, text("host")?]),
+        ("status", [status, "", "", ""]),
+        ("contains", [status, contains, "", ""]),
+        ("host", [status, contains, host, ""]),
+        ("send", [status, contains, host, text("send")?]),
     ] {
         if let Some(option) = keys.get(key) {
             probe = plain

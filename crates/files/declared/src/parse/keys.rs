@@ -21,6 +21,7 @@ pub(crate) const FAILOVER: &[&str] = &[
     "interval",
     "timeout",
     "status",
+    "send",
     "contains",
     "host",
     "down-after",

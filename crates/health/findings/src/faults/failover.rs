@@ -22,6 +22,12 @@ pub enum FailoverFault {
     },
     /// The name that is the subject has no healthy address.
     NameDown(Name),
+    /// More than one server passes the check of the elected name that is the subject.
+    TwoPrimaries {
+        addresses: Vec<String>,
+        /// Whether this node decides alone.
+        is_alone: bool,
+    },
     /// The name that is the subject is on a standby.
     NameMoved(Name),
     /// A check of the address that is the subject fails.
@@ -60,6 +66,8 @@ pub struct Name {
 pub enum Source {
     /// Those of this node, which decides alone.
     Own,
+    /// No verdicts, but the opinions of all nodes that answer, which contradict the last verdicts.
+    Opinions,
     /// Those of the cluster.
     Shared,
     /// The last ones of a site of which no node answers.
@@ -120,6 +128,26 @@ impl FailoverFault {
                     .about(answer)
             }
             Self::NameDown(name) => name.source.marks(name.down()),
+            Self::TwoPrimaries {
+                addresses,
+                is_alone,
+            } => {
+                let fact = format!(
+                    "{} pass the check of {subject}, which only the primary may pass",
+                    listed(addresses)
+                );
+                let reporter = if *is_alone {
+                    Reporter::Everyone
+                } else {
+                    Reporter::Leader
+                };
+                let ends = format!("{subject} no longer has two primaries.");
+                let begins = format!("{fact}: {TWO_PRIMARIES_REMEDY}.");
+                Code::TwoPrimaries
+                    .remarks(fact, Remedy::by_hand(TWO_PRIMARIES_REMEDY))
+                    .raises((AlarmKind::TwoPrimaries, "", reporter), begins, ends)
+                    .about(subject)
+            }
             Self::NameMoved(name) => name.source.marks(name.moved()),
             Self::AddressDown(dead) => dead.source.marks(dead.describe(subject)),
             Self::NameMixed { fact, remedy } => {
@@ -145,7 +173,7 @@ pub fn unpublished_move(nodes: &[String]) -> String {
 impl Source {
     /// Adapts a description to its verdicts. After old ones, the service may run again.
     fn marks(&self, mut described: Description) -> Description {
-        described.matters_without_majority = *self == Self::Own;
+        described.matters_without_majority = matches!(self, Self::Own | Self::Opinions);
         if let Self::LastKnown(site) = self {
             described.fact = last_known(&described.fact, site.as_str());
             described.remedy =
@@ -162,7 +190,7 @@ impl Name {
     /// A node that decides alone reports its own answers.
     fn reporter(&self) -> Reporter {
         match self.source {
-            Source::Own => Reporter::Everyone,
+            Source::Own | Source::Opinions => Reporter::Everyone,
             _ => Reporter::Leader,
         }
     }
@@ -175,6 +203,12 @@ impl Name {
             ..
         } = self;
         let (lacks, step) = match (self.why, self.lost_family) {
+            _ if self.source == Source::Opinions => (
+                format!(
+                    "healthy answer: it stays on {answer}, which is down for all nodes that answer"
+                ),
+                "start its service, or restore the quorum so that the name can move",
+            ),
             (Why::NoAddress, _) => (
                 "address".to_owned(),
                 "enable one of its hosts, or resume a drained address",
@@ -334,6 +368,10 @@ impl DeadAddress {
 fn listed_sites(sites: &[Site]) -> String {
     listed(&Vec::from_iter(sites.iter().map(Site::as_str)))
 }
+
+/// What ends [`FailoverFault::TwoPrimaries`].
+pub const TWO_PRIMARIES_REMEDY: &str =
+    "make the former primary a replica, or use a check that asks for the role";
 
 /// How many failing checks of an address the sentence names.
 const CHECKS_MAX: usize = 3;

@@ -66,13 +66,15 @@ pub enum VoteBlocker {
     OwnFault,
 }
 
-/// A link on which only heartbeats pass.
+/// A link between a node and the leader on which changes do not pass.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Link {
     /// The node takes no entries from the leader.
     Stalled { leader: String },
     /// The node hears the leader, but cannot call it.
     Uncalled { leader: String, address: String },
+    /// The node does not reach the leader, and other nodes do.
+    Cut { leader: String },
 }
 
 /// What a node without a majority knows of the third vote.
@@ -377,6 +379,10 @@ impl Link {
                         (AlarmKind::FileLate, node, Reporter::Leader),
                         is_complete(node),
                     )
+            }
+            Self::Cut { leader } => {
+                let fact = format!("{node} does not reach the leader {leader}");
+                Code::CutOff.degrades(fact, repair_link(node, leader))
             }
             // No alarm: that node sees no majority, which is an alarm.
             Self::Uncalled { leader, address } => {

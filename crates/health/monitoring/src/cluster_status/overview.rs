@@ -46,7 +46,7 @@ impl StatusCollector {
 }
 
 /// The voters beyond a majority. One that reports a problem does not count: it may be unable to store or to lead.
-/// Neither does one that a leader cannot reach, or that takes no entries.
+/// Neither does one that a leader cannot reach, or that takes no entries. While links are cut, fewer may fail.
 pub(crate) fn spare_voters(
     nodes: &[NodeStatus],
     voters: &[u64],
@@ -65,8 +65,14 @@ pub(crate) fn spare_voters(
     let is_free = third_vote.is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());
     let mut folders = nodes.iter().filter_map(|node| node.vote_folder.as_ref());
     let is_usable = is_free && folders.all(|folder| !folder.is_waiting);
-    let working = nodes.iter().filter(works).count() + usize::from(is_usable);
-    u32::try_from(working.saturating_sub(voters.len() / 2 + 1)).unwrap_or(u32::MAX)
+    let working = Vec::from_iter(nodes.iter().filter(works));
+    let needed = (voters.len() / 2 + 1).saturating_sub(is_usable.into());
+    let spare = if working.iter().any(|node| !node.cut_from.is_empty()) {
+        diagnosis::quorum::spare(&working, needed)
+    } else {
+        working.len().saturating_sub(needed)
+    };
+    u32::try_from(spare).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]

@@ -84,6 +84,7 @@ impl StatusCollector {
         let refused_keys = self.board.key_refusals.report(&applied.projection);
         let has_dns_port = self.board.dns_port.borrow().is_some();
         let other_of_pair = other_of_pair(self.handles.id, &metrics.membership_config);
+        let (passing_targets, failing_targets) = self.board.opinions.borrow().to_wire();
         let mut status = NodeStatus {
             client_certificates,
             refused_keys,
@@ -142,6 +143,10 @@ impl StatusCollector {
             sinks_failing: count(failing.count()),
             sinks: sinks::to_wire(reports, &current_set.unwrap_or_default()),
             unreached: if leads { self.unreached() } else { Vec::new() },
+            answering: self.handles.peers.round_trips().into_keys().collect(),
+            cut_from: self.cut_from(),
+            passing_targets,
+            failing_targets,
             stalled: stalled_members(&self.handles.raft, &self.handles.peers),
             uncalled_leader: (metrics.current_leader)
                 .filter(|id| self.handles.peers.only_hears_for_long(*id))

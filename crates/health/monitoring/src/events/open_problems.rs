@@ -155,7 +155,7 @@ impl OpenProblem {
 fn needs_second_poll(problem: &Description) -> bool {
     matches!(
         problem.code,
-        Code::NoMajority | Code::NotFollowing | Code::CutOff
+        Code::NoMajority | Code::NotFollowing | Code::CutOff | Code::LinkCut | Code::TwoPrimaries
     )
 }
 

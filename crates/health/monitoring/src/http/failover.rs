@@ -1,9 +1,10 @@
 //! The metrics of failover names, and the counters behind them.
 
 use super::exposition::Page;
-use crate::cluster_status::failover::{is_unheard, recovery_wait};
-use hosts::Projection;
+use crate::cluster_status::failover::{is_contradicted, is_unheard, recovery_wait};
+use cluster::members::is_witness;
 use hosts::failover::{Fault, Site, Target};
+use hosts::{Projection, sort};
 use parking_lot::Mutex;
 use proto::cluster::NodeStatus;
 use std::collections::BTreeMap;
@@ -58,13 +59,16 @@ impl CheckCounts {
         }
         let names = hosts.policy_names().into_iter().filter(|name| {
             let mut sites = hosts.answering_sites(name).into_iter().filter(is_known);
-            sites.any(|site| hosts.select(name, site.as_ref()).is_down())
+            sites.any(|site| {
+                let selection = hosts.select(name, site.as_ref());
+                selection.is_down() || is_contradicted(nodes, name, &selection)
+            })
         });
         page.gauge("names_down", "Failover names without a healthy address.")
             .value(names.count())
             .gauge(
                 "deciding_alone",
-                "Whether this node moves autonomous names without quorum.",
+                "Whether this node moves autonomous and elected names without quorum.",
             )
             .is(hosts.own_verdicts().is_some())
             .counter("probes_total", "Probes that this node has made.");
@@ -78,6 +82,29 @@ impl CheckCounts {
             "Changed verdicts that this node has committed as the leader.",
         )
         .value(self.verdicts.load(Relaxed));
+    }
+}
+
+/// Writes the addresses that the node with the status `own` publishes for the failover names in `hosts`.
+pub(super) fn write_answers(page: &mut Page, hosts: &Projection, own: &NodeStatus) {
+    page.gauge(
+        "failover_answer",
+        "An address that this node answers for the failover name.",
+    );
+    if is_witness(own) {
+        return;
+    }
+    let site = Site::parse(&own.site).ok();
+    let members = hosts
+        .policy_hosts()
+        .filter(|host| host.failover().is_some());
+    for name in sort::set(members.map(|host| &host.hostname)) {
+        for address in hosts.select(name, site.as_ref()).addresses() {
+            page.sample(
+                &[("name", name.as_str()), ("address", &address.to_string())],
+                1,
+            );
+        }
     }
 }
 

@@ -1,13 +1,15 @@
 //! All metrics of a node. docs/operate/monitoring.md describes them.
 //!
 //! The values are read where they are kept anyway; counters are where the events happen. Labels are names of nodes,
-//! hooks and methods, and the at most 100 targets of checks; never callers or other hosts.
+//! hooks and methods, failover names with their addresses, and the subjects of problems; never callers or other hosts.
 
 use crate::cluster_view::changes_between;
 use crate::http::Node;
 use crate::http::exposition::{Page, seconds};
+use crate::http::failover::write_answers;
 use crate::http::status::VERSION;
 use crate::routers;
+use findings::Code;
 use hosts::{Projection, Revision, Timestamp};
 use node_config::logging::DROPPED_LOG_LINES;
 use proto::cluster::{NodeStatus, Role};
@@ -29,6 +31,7 @@ pub(super) async fn page(node: &Node) -> String {
     let mut page = Page::default();
     let own = node.sources.cluster.own_status();
     write_cluster(&mut page, node, &own);
+    write_problems(&mut page, node);
     write_nodes(&mut page, node, &own);
     write_log(&mut page, node, &own);
     node.sources.calls.write(&mut page);
@@ -42,6 +45,7 @@ pub(super) async fn page(node: &Node) -> String {
     let served = node.sources.cluster.served(&applied.projection);
     let nodes = node.sources.cluster.polled();
     node.sources.checks.write(&mut page, &served, &nodes);
+    write_answers(&mut page, &served, &own);
     node.sources.dns.write(&mut page);
     write_leases(&mut page, &own);
     write_routers(&mut page, &applied.projection, &nodes);
@@ -92,6 +96,19 @@ fn write_cluster(page: &mut Page, node: &Node, own: &NodeStatus) {
             "Whether nodes have different hosts at the same revision.",
         )
         .is(differ);
+}
+
+fn write_problems(page: &mut Page, node: &Node) {
+    page.gauge("problem", "A problem of the status, as of the last poll.");
+    for problem in &node.sources.cluster.board.view.borrow().problems {
+        let labels = [
+            ("code", problem.code.as_str()),
+            ("subject", &problem.subject),
+            ("severity", problem.severity),
+            ("cause", problem.cause.map_or("", Code::as_str)),
+        ];
+        page.sample(&labels, 1);
+    }
 }
 
 /// Writes what the last comparison of the nodes has found about each of them.

@@ -6,7 +6,8 @@
 //! Leadership comes to rest, because each such transfer goes to a voter with a greater [`Reach`], and no other transfer
 //! because of links is made while one is broken.
 
-use super::slow_links::{LeaderLinks, is_witness};
+use super::slow_links::LeaderLinks;
+use cluster::members::is_witness;
 use hosts::sort;
 use proto::peer::PeerStatus;
 use std::cmp::Reverse;

@@ -9,8 +9,8 @@
 //! Both transfers wait while a link between two voters is broken, and for some time after that: [`super::broken_links`]
 //! places the leader then.
 
+use cluster::members::is_witness;
 use hosts::sort;
-use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -113,12 +113,6 @@ impl LeaderLinks {
     }
 }
 
-/// Whether the node writes no hosts file.
-pub(super) fn is_witness(node: &NodeStatus) -> bool {
-    let published = node.published.as_ref();
-    published.is_some_and(|published| published.path.is_empty())
-}
-
 /// The comparisons of this node's links with those of the others, while it leads.
 #[derive(Debug, Default)]
 pub(super) struct Comparisons {
@@ -160,6 +154,7 @@ impl Comparisons {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proto::cluster::NodeStatus;
     use proto::cluster::Published;
     use proto::peer::RoundTrip;
     use tokio::time::advance;

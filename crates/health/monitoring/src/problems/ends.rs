@@ -88,9 +88,9 @@ impl<'a> Case<'a> {
                 let mut nodes = self.survey.nodes.iter();
                 self.all_report() && nodes.all(|node| !node.may_miss_refused_keys)
             }
-            Some(AlarmKind::SlowLinks | AlarmKind::BackupMissing) => true,
+            Some(AlarmKind::SlowLinks | AlarmKind::BackupMissing | AlarmKind::TwoPrimaries) => true,
             // `None` is a kind of a later version.
-            Some(AlarmKind::ClientCertificate) | None => self.all_report(),
+            Some(AlarmKind::ClientCertificate | AlarmKind::LinkCut) | None => self.all_report(),
             Some(kind) => return self.end_on_node(kind),
         };
         self.stored_if(is_over && self.leader.is_some())

@@ -2,12 +2,12 @@
 
 use super::ends::Case;
 use crate::alarms::SUMMARY;
-use crate::cluster_status::failover::{is_unheard, recovery_wait};
+use crate::cluster_status::failover::{is_contradicted, is_unheard, passes, recovery_wait};
 use crate::limits::FAILING_MAX;
 use findings::faults::failover::{DeadAddress, FailedCheck, FailoverFault, Name, Source};
 use findings::{AlarmKind, Code, Finding, Subject, SubjectKind};
 use hosts::failover::{
-    Candidate, Fault, Mode, Outsider, Site, Target, TargetState, Why, outsiders,
+    Candidate, Mode, Outsider, Selection, Site, Target, TargetState, Why, outsiders,
 };
 use hosts::{Hostname, Projection};
 use proto::cluster::NodeStatus;
@@ -30,6 +30,8 @@ pub(crate) struct Outages {
     /// The addresses that have a check.
     checked: BTreeSet<hosts::Address>,
     outsiders: Vec<Outsider>,
+    /// The elected names with more than one primary.
+    rivalries: Vec<Finding>,
 }
 
 /// An address with at least one target that is down.
@@ -75,6 +77,12 @@ impl Outages {
             let sites = hosts.answering_sites(hostname);
             for site in &sites {
                 let selection = hosts.select(hostname, site.as_ref());
+                outages.rivalries.extend(two_primaries(
+                    &label(hostname, site.as_ref()),
+                    &selection,
+                    nodes,
+                ));
+                let is_contradicted = is_contradicted(nodes, hostname, &selection);
                 let list = match selection.why {
                     _ if is_vacant(site) => &mut outages.unobserved,
                     _ if selection.own.is_none()
@@ -82,7 +90,7 @@ impl Outages {
                     {
                         &mut outages.overruled
                     }
-                    _ if selection.is_down() => &mut outages.down,
+                    _ if selection.is_down() || is_contradicted => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
                     _ => &mut outages.others,
                 };
@@ -108,7 +116,11 @@ impl Outages {
                 let judging = (site.as_ref())
                     .filter(|_| !matches!(selection.why, Why::Stayed | Why::NoAddress));
                 list.push(Name {
-                    source: source_of(selection.own.is_some(), judging, nodes),
+                    source: if is_contradicted {
+                        Source::Opinions
+                    } else {
+                        source_of(selection.own.is_some(), judging, nodes)
+                    },
                     label: label(hostname, site.as_ref()),
                     hostname: hostname.to_string(),
                     answer: answer.join(", "),
@@ -116,7 +128,7 @@ impl Outages {
                     is_unchecked,
                     left: left.filter(|_| selection.why == Why::Failover),
                     lost_family: selection.lost_family,
-                    is_recovering,
+                    is_recovering: is_recovering && !is_contradicted,
                     unpublished_on: unable_to_publish(nodes, site.as_ref(), &sites),
                 });
             }
@@ -163,8 +175,27 @@ impl Outages {
             let (fact, remedy) = (outsider.fact.clone(), outsider.remedy.clone());
             Subject::cluster().has(FailoverFault::NameMixed { fact, remedy })
         });
-        down.chain(moved).chain(addresses).chain(mixed)
+        let rivalries = self.rivalries.iter().cloned();
+        down.chain(rivalries)
+            .chain(moved)
+            .chain(addresses)
+            .chain(mixed)
     }
+}
+
+fn two_primaries(label: &str, selection: &Selection, nodes: &[NodeStatus]) -> Option<Finding> {
+    let addresses = selection.rival_primaries(&|target| passes(nodes, target));
+    if addresses.is_empty() {
+        return None;
+    }
+    Some(
+        SubjectKind::Name
+            .named(label)
+            .has(FailoverFault::TwoPrimaries {
+                addresses: addresses.iter().map(ToString::to_string).collect(),
+                is_alone: selection.own.is_some(),
+            }),
+    )
 }
 
 /// What problems and alarms call the list of `site`: `db.lan in berlin`.
@@ -355,7 +386,7 @@ fn dead_addresses(
                     failing.wait = seconds.max(failing.wait);
                     failing.waiting_sites.insert(site.cloned());
                 } else {
-                    failing.has_reply |= !lacks_reply(fault);
+                    failing.has_reply |= !fault.lacks_reply();
                     let check = format!("{}: {fault}", target.probe);
                     failing
                         .checks
@@ -421,11 +452,6 @@ fn dead_addresses(
         )
     });
     outages
-}
-
-/// Whether a probe with this fault has got no reply at all.
-pub(super) const fn lacks_reply(fault: Fault) -> bool {
-    matches!(fault, Fault::Timeout | Fault::Unreachable)
 }
 
 /// The sites of some targets; empty if one of them has no site, so that the whole cluster judges it.

@@ -1,12 +1,12 @@
 //! The list of problems that users read: which problem follows from which, and which are one entry.
 
-use super::id_of;
+use super::{Maintenance, id_of};
 use diagnosis::wire::{remedy_to_wire, subject_to_wire};
-use findings::{AlarmKind, Description, Remedy, Severity, Subject, all_answer};
+use findings::{AlarmKind, Code, Description, Remedy, Severity, Subject, all_answer};
 use hosts::sort;
 use identity::uri_name::ClusterId;
 use proto::cluster::{ListedProblem, Verdict};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The verdict about a cluster with this many nodes, and its explanation.
 pub(crate) fn verdict(problems: &[Description], nodes: usize) -> (Verdict, String) {
@@ -69,6 +69,39 @@ pub(crate) fn listed(problems: &[Description], cluster: ClusterId) -> Vec<Listed
     let mut listed = Vec::from_iter(listed);
     follow_explanations(&mut listed, &entries);
     listed
+}
+
+/// The labels of a problem in the metrics.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Exported {
+    pub(crate) code: Code,
+    pub(crate) subject: String,
+    pub(crate) severity: &'static str,
+    /// The problem from which it follows.
+    pub(crate) cause: Option<Code>,
+}
+
+/// The problems that the status shows, one by one.
+pub(crate) fn exported(problems: &[Description], maintenance: &Maintenance) -> BTreeSet<Exported> {
+    let origins = Origins::new(problems);
+    let shown = entries(problems).into_iter().flat_map(|entry| entry.all);
+    sort::set(shown.map(|problem| {
+        let is_unused_address = problem.code == Code::AddressDown && problem.alarm.is_none();
+        let needs_nobody = problem.remedy == Remedy::Wait
+            || is_unused_address
+            || maintenance.only_prolongs(problem);
+        Exported {
+            code: problem.code,
+            subject: problem.subject.name.clone(),
+            severity: match problem.severity {
+                Severity::Stops => "critical",
+                Severity::Degrades => "error",
+                Severity::Remark | Severity::Hidden if needs_nobody => "info",
+                Severity::Remark | Severity::Hidden => "warning",
+            },
+            cause: origins.of(problem).map(|cause| cause.code),
+        }
+    }))
 }
 
 /// Lets each problem without a cause follow the first earlier one that explains it.

@@ -1,6 +1,6 @@
 //! The problems of failover names that can prolong an alarm, but never begin one: no service is known to fail.
 
-use super::failover::{label, lacks_reply};
+use super::failover::label;
 use findings::{AlarmKind, Description, Remedy};
 use hosts::failover::{Candidate, Mode, Selection, Standing, Why, hold_down};
 use hosts::{Projection, Timestamp, sort};
@@ -104,7 +104,7 @@ fn has_stepped_down(primary: &Candidate, now: Timestamp) -> bool {
     // A clock that was set back must not extend the time.
     let age = Duration::from_millis(now.as_millis().abs_diff(verdict.since.as_millis()));
     let probe_time = check.timing.interval() * 2 + check.timing.timeout();
-    verdict.fault.is_some_and(|fault| !lacks_reply(fault)) && age < SWITCHOVER_TIME + probe_time
+    verdict.fault.is_some_and(|fault| !fault.lacks_reply()) && age < SWITCHOVER_TIME + probe_time
 }
 
 /// Whether each healthy address that comes before the answer was resumed, and has not failed since.

@@ -4,8 +4,8 @@ use super::Survey;
 use super::leader::is_blocked;
 use super::machine::has_own_fault;
 use super::pair::{absence, absent_of, is_catching_up};
-use ::third_vote::is_third_vote;
-use cluster::members::{is_due, is_suspended};
+use cluster::layout::{Seat, wanted_voters};
+use cluster::members::is_suspended;
 use diagnosis::version::is_too_old;
 use findings::faults::members::{Link, MemberFault, ThirdVote, VoteBlocker};
 use findings::faults::pair::Absence;
@@ -42,7 +42,11 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
         .filter(|leader| is_blocked(leader, &survey.voters));
     let stalled = blocked.flat_map(|leader| stalled(nodes, leader));
     let uncalled = nodes.iter().filter_map(|node| uncalled(nodes, node));
-    if let Some((node, link)) = stalled.chain(uncalled).next() {
+    if let Some((node, link)) = stalled
+        .chain(uncalled)
+        .chain(cut_from_leader(survey))
+        .next()
+    {
         let node = node.name.clone();
         return Some(Subject::cluster().has(MemberFault::LinkStopsChanges { node, link }));
     }
@@ -72,6 +76,20 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
                 .any(|node| !node.reachable && may_have_moved(survey, node)),
         }),
     )
+}
+
+/// This node, if it has the status of the leader only through another one.
+fn cut_from_leader(survey: &Survey) -> Option<(&NodeStatus, Link)> {
+    let own = survey.nodes.iter().find(|node| node.id == survey.own)?;
+    let mut leaders = survey
+        .nodes
+        .iter()
+        .filter(|node| node.role() == Role::Leader);
+    let leader = leaders
+        .find(|leader| own.cut_from.contains(&leader.id))?
+        .name
+        .clone();
+    Some((own, Link::Cut { leader }))
 }
 
 pub(super) fn silent(survey: &Survey, node: &NodeStatus) -> Option<Finding> {
@@ -172,14 +190,16 @@ pub(super) fn slow_links(survey: &Survey) -> Option<Finding> {
 /// joined does not know the voters, and names no learner.
 pub(super) fn learners(survey: &Survey) -> Vec<Finding> {
     let Survey { nodes, voters, .. } = survey;
-    let voting = voters.iter().filter(|id| !is_third_vote(**id)).count();
-    let is_free =
-        |node: &&NodeStatus| node.role() == Role::Learner && node.vote_obstacle.is_empty();
-    let free = nodes.iter().filter(is_free);
-    if voting == 0 || !is_due(voting, free.clone().count()) {
-        return Vec::new();
-    }
-    free.map(|node| Subject::node(&node.name).has(MemberFault::Learner(vote_blocker(survey, node))))
+    let seats = Vec::from_iter(
+        nodes
+            .iter()
+            .map(|node| Seat::of(node, voters.contains(&node.id))),
+    );
+    let wanted = wanted_voters(&seats, survey.leader().map_or(0, |leader| leader.id));
+    let due = nodes.iter().filter(|node| {
+        node.role() == Role::Learner && wanted.contains(&node.id) && !voters.contains(&node.id)
+    });
+    due.map(|node| Subject::node(&node.name).has(MemberFault::Learner(vote_blocker(survey, node))))
         .collect()
 }
 

@@ -2,8 +2,8 @@
 
 use super::{
     Maintenance, Outages, certificates, clients, clocks, data, failover, files, following, leader,
-    machine, members, own_entries, pair, reservations, resolver, routers, settings, third_vote,
-    vacancies, vip,
+    links, machine, members, own_entries, pair, reservations, resolver, routers, settings,
+    third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
@@ -79,6 +79,7 @@ impl Survey {
     /// The words for all findings.
     pub(crate) fn problems(&self) -> Vec<Description> {
         let mut problems = Vec::from_iter(self.findings().iter().map(Finding::describe));
+        links::follow_cuts(&mut problems, &self.nodes);
         super::blockers::follow_blockers(&mut problems, &self.routers);
         problems
     }
@@ -94,6 +95,7 @@ impl Survey {
         all.extend(each().filter_map(|node| pair::alone(&self.nodes, node)));
         all.extend(third_vote::findings(self));
         all.extend(each().filter_map(members::too_old));
+        all.extend(links::findings(&self.nodes));
         all.extend(members::not_following(self));
         all.extend(each().flat_map(|leader| members::cut_off(self, leader)));
         all.extend(members::partial_links(&self.nodes));

@@ -6,6 +6,7 @@ mod clients;
 mod codes;
 mod files;
 mod following;
+mod links;
 mod machines;
 mod members;
 mod one_verdict;
@@ -47,6 +48,7 @@ struct Row {
 fn rows() -> impl Iterator<Item = &'static Row> {
     let all = [
         members::ROWS,
+        links::ROWS,
         files::ROWS,
         following::ROWS,
         machines::ROWS,

@@ -61,7 +61,7 @@ impl Node {
             found_down: Vec::new(),
             own_verdicts: watch::channel(None).1,
             reached,
-            failing: watch::Sender::default(),
+            opinions: watch::Sender::default(),
             report: reporting,
             counts: Arc::default(),
         };
@@ -387,7 +387,7 @@ async fn a_target_gets_its_minute_only_while_no_address_answers_that_may_take_it
     ] {
         let pools = order.map(|address| vec![address.parse().unwrap()]);
         let check = Check {
-            probe: Probe::Tcp { port: 1 },
+            probe: Probe::tcp(1),
             timing: every(SECOND),
         };
         let set = SetFailover::new(name(), None, pools.into(), Some(check), mode);
@@ -416,7 +416,7 @@ async fn the_checks_of_one_address_are_spread_and_the_addresses_of_one_check_are
             vec![address.parse().unwrap()]
         });
         let check = Check {
-            probe: Probe::Tcp { port },
+            probe: Probe::tcp(port),
             timing: every(SECOND),
         };
         let name = format!("s{port}.lan").parse().unwrap();

@@ -3,7 +3,7 @@ use super::*;
 use http_reply::{StatusLine, status_line};
 use rustls::{ServerConfig, SupportedProtocolVersion, version};
 use rustls_pki_types::PrivateKeyDer;
-use tokio::io::{AsyncRead, AsyncWriteExt as _, DuplexStream};
+use tokio::io::{AsyncRead, DuplexStream};
 use tokio::time::{Instant, sleep};
 use tokio_rustls::TlsAcceptor;
 
@@ -385,5 +385,42 @@ fn the_code_is_read_with_and_without_a_reason() {
         ("SSH", StatusLine::Invalid),
     ] {
         assert_eq!(status_line(text.as_bytes()), expected, "{text:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_tcp_probe_sends_its_text_and_judges_the_reply() {
+    let long = format!("{}master", "-".repeat(16 << 10));
+    // The parts of the reply, whether the server closes after its client, the result, and whether that takes the timeout.
+    for (parts, closes, expected, is_late) in [
+        (&["role:mas", "ter"][..], false, Ok(()), false),
+        (&["role:slave"], true, Err(Fault::Content), false),
+        (&["role:slave"], false, Err(Fault::Content), true),
+        (&[&long], false, Err(Fault::Content), false),
+        (&[], false, Err(Fault::Timeout), true),
+    ] {
+        let server = async |mut stream: DuplexStream| {
+            let mut sent = [0; 6];
+            stream.read_exact(&mut sent).await.unwrap();
+            assert_eq!(&sent, b"ROLE\r\n");
+            for part in parts {
+                // The probe closes at its limit.
+                drop(stream.write_all(part.as_bytes()).await);
+                sleep(Duration::from_millis(5)).await;
+            }
+            if closes {
+                assert_eq!(stream.read_to_end(&mut Vec::new()).await.unwrap(), 0);
+                return None;
+            }
+            Some(stream)
+        };
+        let start = Instant::now();
+        let (result, _open) = probed(r"tcp:6379 send=ROLE\r\n contains=master", server).await;
+        assert_eq!(
+            (result, start.elapsed() >= TIME),
+            (expected, is_late),
+            "{closes} {}",
+            parts.len()
+        );
     }
 }

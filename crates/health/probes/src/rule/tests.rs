@@ -1,7 +1,9 @@
+mod elected;
+
 use super::super::test_support::{Names, name, target};
 use super::*;
 use crate::Doubt;
-use hosts::failover::{Check, FailoverCommand, Probe, SetFailover, Site, Timing};
+use hosts::failover::{Check, FailoverCommand, Probe, SetFailover, Site, Timing, hold_down};
 use proptest::prelude::*;
 use std::time::Duration;
 
@@ -282,7 +284,7 @@ fn after_a_common_outage_a_name_that_stays_is_still_on_its_standby() {
     let mut leader = Leader::of(&[&[A], &[B]]);
     let pools = [A, B].map(|address| vec![address.parse().unwrap()]);
     let check = Check {
-        probe: Probe::Tcp { port: 1 },
+        probe: Probe::tcp(1),
         timing: Timing::new(None, None).unwrap(),
     };
     let set = SetFailover::new(name(), None, pools.into(), Some(check), Mode::STAY);
@@ -331,7 +333,7 @@ fn the_answer_of_a_site_is_in_doubt_until_the_cluster_has_its_verdicts() {
     let set = |names: &mut Names, mode| {
         let pools = [A, B].map(|address| vec![address.parse().unwrap()]);
         let check = Check {
-            probe: Probe::Tcp { port: 1 },
+            probe: Probe::tcp(1),
             timing: Timing::new(None, None).unwrap(),
         };
         let set = SetFailover::new(name(), Some(paris.clone()), pools.into(), Some(check), mode);

@@ -55,7 +55,7 @@ fn autonomous(pools: &[&str]) -> World {
 }
 
 #[test]
-fn only_autonomous_names_move_also_if_others_share_their_targets() {
+fn only_autonomous_and_elected_names_move_also_if_others_share_their_targets() {
     let mut world = autonomous(&[A, B]);
     let others = [
         ("stay.lan", Mode::STAY),
@@ -76,7 +76,7 @@ fn only_autonomous_names_move_also_if_others_share_their_targets() {
     assert_eq!(node.answer(DB), B);
     assert_eq!(
         others.map(|(hostname, _)| node.answer(hostname)),
-        [A, A, A, C]
+        [A, B, A, C]
     );
     assert_eq!(node.served().digest(), node.shared.hosts.digest());
 }

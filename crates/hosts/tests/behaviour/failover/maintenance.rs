@@ -32,7 +32,10 @@ fn several_addresses_or_a_host_name_are_drained_and_resumed_in_one_change() {
         world.run(&drain_all(words)).unwrap();
         world.assert_db("10.0.0.8,fd00::8", Why::Drained);
         assert_eq!(world.db_at(A).version, world.db_at(A6).version);
-        assert_eq!(world.hosts.undrained_families(&machines(words)), [""; 0]);
+        assert_eq!(
+            world.hosts.undrained_families(&machines(words), None),
+            [""; 0]
+        );
         world
             .run(&Command::Failover(FailoverCommand::resume(machines(words))))
             .unwrap();
@@ -75,7 +78,7 @@ fn a_drain_of_one_family_names_the_other() {
     ] {
         let mut world = dual_stack(pools);
         world.run(&drain(drained)).unwrap();
-        let found = world.hosts.undrained_families(&machines(drained));
+        let found = world.hosts.undrained_families(&machines(drained), None);
         assert!(
             matches!(&found[..], [one] if one.starts_with(start)),
             "{found:?}"
@@ -84,7 +87,67 @@ fn a_drain_of_one_family_names_the_other() {
     let mut world = dual_stack(&["10.0.0.7,fd00::7,10.0.0.8,fd00::8"]);
     world.run(&drain_all("db1.lan")).unwrap();
     assert_eq!(
-        world.hosts.undrained_families(&machines("db1.lan")),
+        world.hosts.undrained_families(&machines("db1.lan"), None),
         [""; 0]
     );
+}
+
+#[test]
+fn a_drain_of_one_name_leaves_the_other_names_of_its_address() {
+    let mut world = pair(Mode::Elected);
+    world.down(B);
+    world
+        .admin(&set("www.lan", "", &[A, B], "tcp:80", Mode::Failback))
+        .unwrap();
+    let only = |command: FailoverCommand, hostname| {
+        Command::Failover(command.limited_to(Some(name(hostname))))
+    };
+    let drain_of = |words, hostname| only(FailoverCommand::drain(machines(words)), hostname);
+    assert_eq!(reason(world.run(&drain(A))), "LAST_ADDRESS");
+    assert_eq!(reason(world.run(&drain_of(A, DB))), "LAST_ADDRESS");
+    assert_eq!(reason(world.run(&drain_of(A, "tv.lan"))), "NO_FAILOVER");
+    let unlisted = world.run(&drain_of(C, DB)).unwrap_err().to_string();
+    assert!(
+        unlisted.contains("10.0.0.9 is not among the addresses of db.lan"),
+        "{unlisted}"
+    );
+
+    world.run(&drain_of(A, "www.lan")).unwrap();
+    world
+        .admin(&set("new.lan", "", &[A, B], "", Mode::Failback))
+        .unwrap();
+    let answers = |world: &World| {
+        ["www.lan", DB, "new.lan"].map(|hostname| resolve(&world.hosts, hostname, ""))
+    };
+    assert_eq!(answers(&world), [B, A, A]);
+    world
+        .run(&only(FailoverCommand::resume(machines(A)), "www.lan"))
+        .unwrap();
+    assert_eq!(answers(&world), [A, A, A]);
+}
+
+#[test]
+fn from_format_18_on_a_drained_address_collects_no_falls_and_a_resume_ends_its_wait() {
+    for (format, while_drained, after_resume) in [(17, 3, 3), (18, 1, 0)] {
+        let mut world = pair(Mode::Failback);
+        world.raise(format, &Command::Withdraw);
+        let falls = |world: &World| {
+            world
+                .hosts
+                .verdict(&world.db_at(A).target().unwrap())
+                .unwrap()
+                .falls
+        };
+        world.down(A);
+        world.run(&drain(A)).unwrap();
+        for _ in 0..2 {
+            world.up(A);
+            world.down(A);
+        }
+        assert_eq!(falls(&world), while_drained);
+        world.run(&resume(A)).unwrap();
+        assert_eq!(falls(&world), after_resume);
+        world.assert_db(B, Why::Failover);
+        world.assert_restorable();
+    }
 }

@@ -39,24 +39,33 @@ fn with_all_options() -> World {
 #[test]
 fn invalid_options_are_rejected_with_the_correct_form() {
     let http = Probe::parse("http:80").unwrap();
-    let valid = http.with_options(["401, 200-299", &"é".repeat(64), "App.lan"]);
+    let valid = http.with_options(["401, 200-299", &"é".repeat(64), "App.lan", ""]);
     assert_eq!(
         valid.unwrap().option_texts(),
-        ["200-299,401", &"é".repeat(64), "app.lan"]
+        ["200-299,401", &"é".repeat(64), "app.lan", ""]
     );
-    assert!(http.with_options([&["200"; 8].join(","), "", ""]).is_ok());
+    assert!(
+        http.with_options([&["200"; 8].join(","), "", "", ""])
+            .is_ok()
+    );
     let error = |texts| http.with_options(texts).unwrap_err().to_string();
     let (nine, long) = (["200"; 9].join(","), "a".repeat(129));
     for status in ["2xx", "199", "600", "299-200", "200,", "+20", "200-", &nine] {
-        assert!(error([status, "", ""]).contains("200-299,401"), "{status}");
+        assert!(
+            error([status, "", "", ""]).contains("200-299,401"),
+            "{status}"
+        );
     }
     for text in [" ok", "ok ", "a\nb", "a\u{202e}b", &long] {
-        assert!(error(["", text, ""]).contains("128 bytes"), "{text}");
+        assert!(error(["", text, "", ""]).contains("128 bytes"), "{text}");
     }
     for host in ["a.lan:80", "a b", "a.lan\r\nA: b", "http://a.lan"] {
-        assert!(error(["", "", host]).contains("without a port"), "{host}");
+        assert!(
+            error(["", "", host, ""]).contains("without a port"),
+            "{host}"
+        );
     }
-    let tcp = Probe::Tcp { port: 80 }.with_options(["200", "", ""]);
+    let tcp = Probe::tcp(80).with_options(["200", "", "", ""]);
     assert!(tcp.unwrap_err().to_string().contains("a TCP check has no"));
     let timing = with_options("tcp:1", 600).timing;
     assert!(
@@ -220,4 +229,71 @@ fn a_row_keeps_the_options_that_it_has_no_column_for() {
             "{fields}"
         );
     }
+}
+
+const REDIS: &str = r"tcp:6379 send=INFO replication\r\n contains=role:master";
+
+#[test]
+fn the_text_to_send_has_escapes_and_one_stored_form() {
+    let tcp = |send: &str| Probe::tcp(6379).with_options(["", "ok", "", send]);
+    for (text, bytes, stored) in [
+        ("ROLE\r\n", &b"ROLE\r\n"[..], r"ROLE\r\n"),
+        (
+            r#"a\x00\\\t"é'"#,
+            "a\0\\\t\"é'".as_bytes(),
+            r#"a\x00\\\t"\xc3\xa9'"#,
+        ),
+        (
+            " a contains=b ",
+            b" a contains=b ",
+            r"\x20a\x20contains=b\x20",
+        ),
+    ] {
+        let probe = tcp(text).unwrap();
+        assert_eq!(probe.options().unwrap().send(), bytes);
+        assert_eq!(probe.option_texts()[3], stored);
+        assert_eq!(Probe::stored(&probe.to_string()), Ok(probe));
+    }
+    assert!(tcp(&r"\n".repeat(128)).is_ok());
+    for text in [r"\", r"\q", r"\x4", r"\x+4", &"a".repeat(129)] {
+        assert!(
+            tcp(text).unwrap_err().to_string().contains("cannot send"),
+            "{text}"
+        );
+    }
+    for alone in ["tcp:1 send=a", "http:80/ send=a contains=b"] {
+        assert!(
+            Probe::stored(alone)
+                .unwrap_err()
+                .to_string()
+                .contains("`send` needs")
+        );
+    }
+}
+
+#[test]
+fn a_tcp_check_with_texts_survives_an_export_and_a_file_without_its_columns() {
+    let mut world = World::new();
+    world.admin(&set_options(DB, REDIS, 0)).unwrap();
+    let expected = world.db_at(A).check().cloned();
+    let columns = "ip_address,hostname,policy_priority,policy_check";
+    let row = "10.0.0.7,db.lan,1,tcp:6379";
+    for file in [
+        format!("{columns}\n{row}\n"),
+        format!(
+            "{columns},policy_contains,policy_send\n{row},role:master,INFO replication\\r\\n\n"
+        ),
+    ] {
+        world
+            .admin(&import(FileFormat::Csv, &file, ConflictMode::Replace))
+            .unwrap();
+        assert_eq!(world.db_at(A).check(), expected.as_ref(), "{file}");
+    }
+    let exported = hosts_formats::PolicyRecord::from(&*world.db_at(A))
+        .options
+        .unwrap();
+    assert_eq!(
+        exported.policy_send.as_deref(),
+        Some(r"INFO replication\r\n")
+    );
 }

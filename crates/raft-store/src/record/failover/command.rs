@@ -25,11 +25,19 @@ oneof! {
         7 ResumeAll as "resume_all": ResumeAllShape {
             1 machines: repeated string,
         },
-        // Nor can a leader of version 0.10.0 read this one.
+        // Nor can a leader of version 0.10.0 read the following ones.
         8 ReturnList as "return_list": ReturnListShape {
             1 name: string,
             // Empty for the list without a site.
             2 site: string,
+        },
+        9 DrainName as "drain_name": DrainNameShape {
+            1 name: string,
+            2 machines: repeated string,
+        },
+        10 ResumeName as "resume_name": ResumeNameShape {
+            1 name: string,
+            2 machines: repeated string,
         },
     }
 }

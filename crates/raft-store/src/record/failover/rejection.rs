@@ -1,6 +1,6 @@
 //! Rejections of changes to policies and verdicts.
 
-use hosts::failover::{FailoverLimit, FailoverRejection};
+use hosts::failover::{FailoverLimit, FailoverRejection, Machine};
 use hosts::{Address, Hostname};
 
 use crate::record::stored::{Stored, load, within};
@@ -36,16 +36,22 @@ const SEVERAL_LISTS: u32 = 16;
 const TOO_MANY_LISTS: u32 = 17;
 /// Only the answer to a command that version 0.4 does not send.
 const UNKNOWN_MACHINE: u32 = 18;
-// These three only answer commands that version 0.10.0 does not send.
+// These only answer commands that version 0.10.0 does not send.
 const LIST_CHANGED: u32 = 19;
 const LIST_EXISTS: u32 = 20;
 const OTHER_SITE_RETURNS: u32 = 21;
+const ADDRESS_NOT_LISTED: u32 = 22;
+const MACHINE_NOT_LISTED: u32 = 23;
 
 impl Stored<FailoverRejectionShape> for FailoverRejection {
     fn store(&self) -> FailoverRejectionShape {
         let (kind, name, address, other_name) = match self {
             Self::UnknownName { name } => (UNKNOWN_NAME, Some(name), None, None),
             Self::UnknownMachine { name } => (UNKNOWN_MACHINE, Some(name), None, None),
+            Self::NotListed { name, machine } => match machine {
+                Machine::Address(address) => (ADDRESS_NOT_LISTED, Some(name), Some(address), None),
+                Machine::Name(machine) => (MACHINE_NOT_LISTED, Some(name), None, Some(machine)),
+            },
             Self::ListChanged { name } => (LIST_CHANGED, Some(name), None, None),
             Self::ListExists { name } => (LIST_EXISTS, Some(name), None, None),
             Self::OtherSiteReturns { name } => (OTHER_SITE_RETURNS, Some(name), None, None),
@@ -94,6 +100,14 @@ impl Stored<FailoverRejectionShape> for FailoverRejection {
         within(field, || {
             Ok(match wire.kind {
                 UNKNOWN_NAME => Self::UnknownName { name: name? },
+                ADDRESS_NOT_LISTED => Self::NotListed {
+                    name: name?,
+                    machine: Machine::Address(address?),
+                },
+                MACHINE_NOT_LISTED => Self::NotListed {
+                    name: name?,
+                    machine: Machine::Name(other_name?),
+                },
                 UNKNOWN_MACHINE => Self::UnknownMachine { name: name? },
                 LIST_CHANGED => Self::ListChanged { name: name? },
                 LIST_EXISTS => Self::ListExists { name: name? },

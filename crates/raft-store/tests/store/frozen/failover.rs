@@ -286,6 +286,20 @@ fn rejections_about_failover_keep_their_bytes() {
     for (name, rejection) in [
         ("unknown_name", Is::UnknownName { name: db() }),
         ("unknown_machine", Is::UnknownMachine { name: db() }),
+        (
+            "address_not_listed",
+            Is::NotListed {
+                name: db(),
+                machine: "10.0.0.7".parse().unwrap(),
+            },
+        ),
+        (
+            "machine_not_listed",
+            Is::NotListed {
+                name: db(),
+                machine: "nas1.lan".parse().unwrap(),
+            },
+        ),
         ("unknown_address", Is::UnknownAddress { address }),
         (
             "other_address",
@@ -545,6 +559,14 @@ fn commands_about_machines_keep_their_bytes() {
             "command_failover_resume_all",
             FailoverCommand::resume(machines()),
         ),
+        (
+            "command_failover_drain_name",
+            FailoverCommand::drain(machines()).limited_to(Some(name("db.lan"))),
+        ),
+        (
+            "command_failover_resume_name",
+            FailoverCommand::resume(machines()).limited_to(Some(name("db.lan"))),
+        ),
     ] {
         frozen(
             name,
@@ -560,7 +582,7 @@ fn the_options_of_checks_have_format_14_and_keep_their_bytes() {
     let plain = check("https:443/").unwrap();
     let probe = plain
         .probe
-        .with_options(["200-299,401", "is up", "app.lan"])
+        .with_options(["200-299,401", "is up", "app.lan", ""])
         .unwrap();
     let timing = plain
         .timing
@@ -639,6 +661,38 @@ fn a_drain_with_waiting_targets_keeps_its_bytes_and_needs_format_16() {
     frozen(
         "command_drain_with_waiting",
         &command,
+        record::encode_command,
+        record::decode_command,
+    );
+}
+
+#[test]
+fn the_texts_of_a_tcp_check_have_format_18_and_keep_their_bytes() {
+    let mut check = check("tcp:6379").unwrap();
+    check.probe = check
+        .probe
+        .with_options(["", "master", "", r"ROLE\r\n"])
+        .unwrap();
+    let mut fields = host().fields.clone();
+    let failover = Failover {
+        check: Some(check.clone()),
+        ..fields.failover().unwrap().clone()
+    };
+    fields.policy = Policy::new(None, Some(failover));
+    let pools = vec![vec![v4("10.0.0.7")]];
+    let set = SetFailover::new(name("db.lan"), None, pools, Some(check), Mode::Elected);
+    let set = Command::Failover(FailoverCommand::Set(set.unwrap()));
+    let change = Change {
+        events: vec![Event::HostCreated { id: id(7), fields }],
+        ..change()
+    };
+    assert_eq!(
+        [record::command_format(&set), record::change_format(&change)],
+        [18, 18]
+    );
+    frozen(
+        "command_tcp_texts",
+        &set,
         record::encode_command,
         record::decode_command,
     );

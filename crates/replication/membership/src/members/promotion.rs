@@ -1,16 +1,18 @@
-//! Gives a vote to learners that have proved reliable.
+//! Gives a vote to learners that have proved reliable, and spreads the votes over sites.
 //!
 //! A new node is a learner: it gets all changes, and delays none of them while it catches up. Clusters have 1, 2, 3, 5
 //! or 7 voters, because with an even number above that no more of them may fail than with one less. So a fourth node
-//! stays in reserve until a voter is removed or a fifth node is reliable, too. A vote is never taken back. The file
+//! stays in reserve until a voter is removed or a fifth node is reliable, too. `cluster::layout` chooses the voters. The file
 //! that is the third vote of two nodes does not count, and leaves before a third node gets its vote.
 
 use super::guards::check_removal;
 use super::{ANSWER_TIME, Basis, Membership, MembershipError};
+use cluster::layout::{Seat, next_change};
 use cluster::members::{is_due, is_suspended};
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;
 use proto::concurrent::join_all;
+use proto::peer::PeerStatus;
 use raft_store::raft::TypeConfig;
 use raft_store::record;
 use std::collections::BTreeMap;
@@ -27,6 +29,9 @@ const LACKED_MAX: u64 = 64;
 
 /// How long a learner must have had nearly all entries.
 const STEADY_TIME: Duration = Duration::from_secs(10);
+
+/// With no more nodes than these, all of them vote.
+const FEWEST_SPREAD: usize = 3;
 
 /// Timeout for a promotion.
 const PROMOTION_TIME: Duration = Duration::from_secs(5);
@@ -59,31 +64,37 @@ impl Progress {
 }
 
 impl Membership {
-    /// Promotes learners while this node leads. Never returns.
-    pub(super) async fn promote_learners(&self) {
+    /// Gives and takes votes while this node leads. Never returns.
+    pub(super) async fn arrange_votes(&self) {
         loop {
-            self.until_learners_count().await;
+            self.until_votes_may_change().await;
             let mut progress = Progress::default();
+            // The steady learners at the last attempt that has changed nothing, and when to ask again.
+            let mut rest: Option<(Vec<u64>, Instant)> = None;
             let mut ticks = interval(INTERVAL);
             ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-            while may_promote(&self.raft.server_metrics().borrow_watched()) {
+            while may_change_votes(&self.raft.server_metrics().borrow_watched()) {
                 ticks.tick().await;
                 let now = Instant::now();
                 let (last, confirmed) = self.confirmed_by_learners();
                 progress.note(last, &confirmed, now);
                 let steady = progress.steady(now);
-                if !steady.is_empty() && !self.promote_one_of(&steady).await {
-                    // Ask again later: the reason may last.
-                    progress = Progress::default();
+                if rest
+                    .as_ref()
+                    .is_some_and(|(known, until)| *known == steady && now < *until)
+                {
+                    continue;
                 }
+                let has_changed = self.change_one_vote(&steady).await;
+                rest = (!has_changed).then(|| (steady, now + STEADY_TIME));
             }
         }
     }
 
-    /// Returns when this node leads, and has so many learners that one could get a vote.
-    async fn until_learners_count(&self) {
+    /// Returns when this node leads, and has so many members that a vote could change.
+    async fn until_votes_may_change(&self) {
         let mut metrics = self.raft.server_metrics();
-        while !may_promote(&metrics.borrow_watched()) {
+        while !may_change_votes(&metrics.borrow_watched()) {
             if metrics.changed().await.is_err() {
                 // Raft has ended, and the node is about to stop.
                 pending::<()>().await;
@@ -102,26 +113,87 @@ impl Membership {
         (last, learners.filter_map(confirmed).collect())
     }
 
-    /// Gives a vote to the first of these learners that may have one, if that is due. Returns whether it did.
-    async fn promote_one_of(&self, learners: &[u64]) -> bool {
-        let reliable = join_all(learners.iter().map(|id| self.is_reliable(*id))).await;
-        let reliable = learners.iter().zip(reliable).filter(|(_, is)| *is);
-        let reliable: Vec<u64> = reliable.map(|(id, _)| *id).collect();
+    /// Gives or takes one vote, if that is due. Only a `steady` learner gets one. Returns whether it did.
+    async fn change_one_vote(&self, steady: &[u64]) -> bool {
+        let stored = self.stored();
+        let voting = stored.voter_ids().filter(|id| !is_third_vote(*id));
+        let voting = Vec::from_iter(voting);
+        if steady.is_empty() && voting.len() <= FEWEST_SPREAD {
+            return false;
+        }
+        let nodes = stored
+            .nodes()
+            .map(|(id, _)| *id)
+            .filter(|id| !is_third_vote(*id));
+        let seats = nodes.map(|id| self.seat(id, voting.contains(&id), steady.contains(&id)));
+        let Some(id) = next_change(&join_all(seats).await, self.own) else {
+            return false;
+        };
+
         // A request of an operator goes first.
-        let (Some(&id), Ok(_turn)) = (reliable.first(), self.turn.try_lock()) else {
+        let Ok(_turn) = self.turn.try_lock() else {
             return false;
         };
         let deadline = Instant::now() + PROMOTION_TIME;
-        let Ok(basis) = self.basis(deadline).await else {
-            return false;
-        };
-        let voting = basis.voting_nodes();
-        if !basis.nodes().contains_key(&id)
-            || !is_due(voting.len(), reliable.len())
-            || voting.contains(&id)
-        {
-            return false;
+        match self.basis(deadline).await {
+            Ok(basis) if basis.stored.log_id() != stored.log_id() => false,
+            Ok(basis) if voting.contains(&id) => self.take_vote(&basis, id, deadline).await,
+            Ok(basis) => self.promote(basis, id, deadline).await,
+            Err(_) => false,
         }
+    }
+
+    /// Asks member `id` for what decides on its vote.
+    async fn seat(&self, id: u64, has_vote: bool, is_steady: bool) -> Seat {
+        let silent = Seat {
+            id,
+            place: None,
+            is_witness: false,
+            has_vote,
+            may_vote: false,
+            is_sound: false,
+        };
+        if id == self.own {
+            return Seat {
+                place: Some(self.place.clone()),
+                is_witness: self.is_witness,
+                is_sound: true,
+                ..silent
+            };
+        }
+        let Ok(status) = self.peers.status(id, Instant::now() + ANSWER_TIME).await else {
+            return silent;
+        };
+        let mut seat = status
+            .node
+            .as_ref()
+            .map_or(silent, |node| Seat::of(node, has_vote));
+        if !has_vote && seat.may_vote {
+            // The layout waits for a learner that may vote later.
+            seat.may_vote = is_steady && self.may_vote(id, &status);
+            seat.is_sound &= seat.may_vote;
+        }
+        seat
+    }
+
+    /// Makes voter `id` a learner. Returns whether it did.
+    async fn take_vote(&self, basis: &Basis, id: u64, deadline: Instant) -> bool {
+        let mut voting = basis.voting();
+        voting.remove(&id);
+        match self.write(basis, voting, basis.nodes(), deadline).await {
+            Ok(index) => {
+                tracing::info!(node = %self.name(id), id, index, "this node is in reserve from now on, so that the votes are spread");
+                true
+            }
+            Err(error) => {
+                tracing::info!(node = %self.name(id), id, %error, "this node keeps its vote for now");
+                false
+            }
+        }
+    }
+
+    /// Gives a vote to learner `id`, unless something prevents that now. Returns whether it did.
+    async fn promote(&self, basis: Basis, id: u64, deadline: Instant) -> bool {
         let holds_third_vote = basis.third_vote().is_some() && self.third_vote.is_held();
         if holds_third_vote || self.peers.stand_in().absent().is_some() {
             // The other node still lacks changes, and would delay the next one.
@@ -173,8 +245,11 @@ impl Membership {
     /// Whether this learner answers and may vote: by its own status, its clock, and the record format that it reads.
     pub(super) async fn is_reliable(&self, id: u64) -> bool {
         let status = self.peers.status(id, Instant::now() + ANSWER_TIME).await;
-        let Ok((format, Some(node))) = status.map(|status| (status.newest_format, status.node))
-        else {
+        status.is_ok_and(|status| self.may_vote(id, &status))
+    }
+
+    fn may_vote(&self, id: u64, status: &PeerStatus) -> bool {
+        let Some(node) = &status.node else {
             return false;
         };
         let level = self.applied.borrow().projection.position().level;
@@ -185,18 +260,22 @@ impl Membership {
             tracing::debug!(node = %node.name, id, why, "this learner does not get a vote");
         }
         reason.is_none()
-            && !is_suspended(&node)
-            && format >= level
+            && !is_suspended(node)
+            && status.newest_format >= level
             && !self.clocks.borrow().others_off.contains(&id)
     }
 }
 
-/// Whether this node leads, and one of its learners could get a vote.
-fn may_promote(metrics: &RaftServerMetrics<TypeConfig>) -> bool {
+/// Whether this node leads, and a learner could get a vote, or the votes could be spread in another way.
+fn may_change_votes(metrics: &RaftServerMetrics<TypeConfig>) -> bool {
     let membership = metrics.membership_config.membership();
-    let nodes = membership.voter_ids().filter(|id| !is_third_vote(*id));
-    let learners = membership.non_write_voter_ids();
-    metrics.current_leader == Some(metrics.id) && is_due(nodes.count(), learners.count())
+    let voters = membership
+        .voter_ids()
+        .filter(|id| !is_third_vote(*id))
+        .count();
+    let learners = membership.non_write_voter_ids().count();
+    metrics.current_leader == Some(metrics.id)
+        && (is_due(voters, learners) || voters + learners > FEWEST_SPREAD)
 }
 
 #[cfg(test)]

@@ -79,7 +79,7 @@ impl Run {
         self.check_history()
     }
 
-    fn make_leader(&mut self, node: Site) -> Result<(), String> {
+    pub(super) fn make_leader(&mut self, node: Site) -> Result<(), String> {
         self.until("a node leads", STEP_MAX, |run| run.leader().is_some())?;
         self.begin_transfer(node);
         self.until("the leadership moves", STEP_MAX, |run| run.is_leader(node))?;
@@ -198,16 +198,16 @@ impl Run {
         })
     }
 
-    fn leader(&self) -> Option<&Machine> {
+    pub(super) fn leader(&self) -> Option<&Machine> {
         self.machines.iter().find(|machine| machine.leads())
     }
 
-    fn is_leader(&self, node: Site) -> bool {
+    pub(super) fn is_leader(&self, node: Site) -> bool {
         self.leader().is_some_and(|leader| leader.id == node)
     }
 
     /// Whether the file of `node` has exactly this address for `name`.
-    fn answers(&self, node: Site, name: &str, last: u8) -> bool {
+    pub(super) fn answers(&self, node: Site, name: &str, last: u8) -> bool {
         let machine = self.machines.iter().find(|machine| machine.id == node);
         let file = machine.and_then(|machine| machine.files.live());
         addresses(&file.unwrap_or_default(), name) == [ip(last).to_string()]

@@ -1,28 +1,30 @@
-//! The options of an HTTP check: which response passes, and which name the request has.
+//! The options of a probe: what its request has, and which reply passes.
 
 use std::fmt;
 
 use super::policy::InvalidPolicy;
+use super::request_bytes::RequestBytes;
 use crate::limits::{CHECK_STATUS_RANGES_MAX, CHECK_TEXT_BYTES_MAX};
 use crate::shell;
 use crate::value::{Hostname, is_invisible, shorten};
 
-/// The options of an HTTP check. Each is displayed after a blank, as in ` status=200 host=app.lan contains=ok`.
+/// The options of a probe. Each is displayed after a blank, as in ` status=200 host=app.lan contains=ok`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
-pub struct HttpOptions {
+pub struct ProbeOptions {
     /// The first and the last code of each range, sorted; empty: 200 to 399.
     statuses: Vec<(u16, u16)>,
-    /// Empty: the body is not read.
+    /// Empty: the body, or the reply of a TCP service, is not read.
     contains: String,
     host: Option<Hostname>,
+    send: RequestBytes,
 }
 
-impl HttpOptions {
-    /// Parses the statuses, the text of the body and the name. An empty text gives the default.
+impl ProbeOptions {
+    /// Parses the statuses, the text of the reply, the name, and the text to send. An empty text gives the default.
     ///
     /// # Errors
     /// [`InvalidPolicy`] with the correct form.
-    pub fn parse([status, contains, host]: [&str; 3]) -> Result<Self, InvalidPolicy> {
+    pub fn parse([status, contains, host, send]: [&str; 4]) -> Result<Self, InvalidPolicy> {
         // An import trims its fields, so a text with outer blanks would not survive an export.
         if contains.len() > CHECK_TEXT_BYTES_MAX
             || contains.trim_matches(|c: char| c.is_whitespace() || is_invisible(c)) != contains
@@ -40,11 +42,12 @@ impl HttpOptions {
             host: name.transpose().map_err(|_| InvalidPolicy::Host {
                 input: shorten(host),
             })?,
+            send: RequestBytes::parse(send)?,
         })
     }
 
     /// The reverse of [`Self::parse`].
-    pub fn texts(&self) -> [String; 3] {
+    pub fn texts(&self) -> [String; 4] {
         let ranges = self
             .statuses
             .iter()
@@ -57,6 +60,7 @@ impl HttpOptions {
             ranges.collect::<Vec<_>>().join(","),
             self.contains.clone(),
             host.unwrap_or_default(),
+            self.send.to_string(),
         ]
     }
 
@@ -72,7 +76,7 @@ impl HttpOptions {
         self.statuses.is_empty() && (300..400).contains(&code)
     }
 
-    /// The text that the body must have.
+    /// The text that the body, or the reply of a TCP service, must have.
     pub fn contains(&self) -> Option<&str> {
         Some(&*self.contains).filter(|text| !text.is_empty())
     }
@@ -82,13 +86,30 @@ impl HttpOptions {
         self.host.as_ref()
     }
 
+    /// What a TCP probe sends; empty for nothing.
+    pub fn send(&self) -> &[u8] {
+        self.send.as_slice()
+    }
+
+    /// Checks that a probe of TCP, or else one of HTTP, can have these options.
+    pub(super) fn fit(&self, is_tcp: bool) -> Result<(), InvalidPolicy> {
+        if is_tcp && (!self.statuses.is_empty() || self.host.is_some()) {
+            return Err(InvalidPolicy::OptionsWithoutHttp);
+        }
+        if !self.send().is_empty() && (!is_tcp || self.contains.is_empty()) {
+            return Err(InvalidPolicy::SendAlone);
+        }
+        Ok(())
+    }
+
     /// Splits the displayed options from the end of `text`, and returns the rest with the texts of the options.
-    pub(super) fn split(text: &str) -> (&str, [&str; 3]) {
-        // Only the text of the body can have blanks, and it is the last.
+    pub(super) fn split(text: &str) -> (&str, [&str; 4]) {
+        // Only the last two options can have blanks.
         let (text, contains) = text.split_once(" contains=").unwrap_or((text, ""));
+        let (text, send) = text.split_once(" send=").unwrap_or((text, ""));
         let (text, host) = text.split_once(" host=").unwrap_or((text, ""));
         let (text, status) = text.split_once(" status=").unwrap_or((text, ""));
-        (text, [status, contains, host])
+        (text, [status, contains, host, send])
     }
 }
 
@@ -108,10 +129,15 @@ fn statuses(text: &str) -> Option<Vec<(u16, u16)>> {
     (ranges.len() <= CHECK_STATUS_RANGES_MAX).then_some(ranges)
 }
 
-impl fmt::Display for HttpOptions {
+impl fmt::Display for ProbeOptions {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [status, contains, host] = self.texts();
-        let all = [("status", status), ("host", host), ("contains", contains)];
+        let [status, contains, host, send] = self.texts();
+        let all = [
+            ("status", status),
+            ("host", host),
+            ("send", send),
+            ("contains", contains),
+        ];
         let mut given = all.iter().filter(|(_, text)| !text.is_empty());
         given.try_for_each(|(key, text)| write!(out, " {key}={text}"))
     }
