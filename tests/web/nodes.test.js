@@ -71,6 +71,29 @@ scenario('the name with a problem opens first, with the answer of each site, and
   await api('DELETE', '/failover/a.drain.lan');
 });
 
+scenario('an address of two names is drained for one of them, and a TCP check gets its texts', async ({ page }) => {
+  const [first, second] = ['127.0.0.71', '127.0.0.72'];
+  for (const name of ['web', 'db']) await api('PUT', `/failover/${name}.one.lan`, { addresses: [[first], [second]] });
+  await signIn(page, 'failover/web.one.lan');
+  await button(page, `Drain ${first}`).click();
+  await sees(page.getByRole('dialog'), 'The address is also in db.one.lan');
+  await screenshot(page, 'drain of one name');
+  await button(page.getByRole('dialog'), 'Drain').click();
+  await sees(row(page, second), 'Standby, in use');
+  assert.deepEqual((await cli('failover', 'show', 'db.one.lan')).names[0].addresses, [first]);
+  await button(page, `Resume ${first}`).click();
+  await sees(row(page, first), 'Primary, in use');
+
+  await button(page, 'Edit').click();
+  await page.getByLabel(/^Check/).fill('tcp:6379');
+  await page.getByLabel(/^Text to send/).fill('ROLE\\r\\n');
+  await page.getByLabel(/^Text in the answer/).fill('master');
+  await screenshot(page, 'texts of a TCP check');
+  await button(page.getByRole('dialog'), 'Save').click();
+  await sees(page, 'send “ROLE\\r\\n”, contains “master”');
+  for (const name of ['web', 'db']) await api('DELETE', `/failover/${name}.one.lan`);
+});
+
 slowScenario('a name that stays is returned to its recovered primary', async ({ page }) => {
   const recover = await failOver(page, 'mail.move.lan', 23);
   recover();

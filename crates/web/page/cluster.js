@@ -54,7 +54,7 @@ export const hasFailed = (hook) => hook.result === 'failed' || hook.result === '
 export const failoverNames = () => state.failover?.names.filter((name) => name.candidates.some((it) => it.priority)) ?? [];
 
 /** Whether a name cannot move, because the cluster takes no change. @param {FailoverName} name */
-export const isFrozen = (name) => state.status?.verdict === 'no quorum' && !name.autonomous;
+export const isFrozen = (name) => state.status?.verdict === 'no quorum' && !name.needs_no_quorum;
 
 /** @param {FailoverName} name @returns {[Tone, string]} */
 export function position(name) {

@@ -122,8 +122,8 @@ export function seconds(text) {
 
 /** The options of a check in words. @param {Record<string, any>} source @param {string} [prefix] that of their keys */
 export function checkOptions(source, prefix = '') {
-  const [status, contains, host, wait] = ['status', 'contains', 'host', 'down_after_ms'].map((key) => source[prefix + key]);
-  return [status && `status ${status}`, contains && `contains “${contains}”`, host && `host ${host}`, wait && `down after ${wait / 1000} s`].filter(Boolean).join(', ');
+  const [status, send, contains, host, wait] = ['status', 'send', 'contains', 'host', 'down_after_ms'].map((key) => source[prefix + key]);
+  return [status && `status ${status}`, send && `send “${send}”`, contains && `contains “${contains}”`, host && `host ${host}`, wait && `down after ${wait / 1000} s`].filter(Boolean).join(', ');
 }
 
 /** The node whose address a host follows. @param {{ tags: string[] }} host */

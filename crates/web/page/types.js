@@ -24,10 +24,11 @@
  *   down_after_ms?: number }} Observation
  * @typedef {{ id: string, address: string, standing: string, priority: number | null, mode: string | null,
  *   check: string | null, interval_ms: number | null, timeout_ms: number | null, verdict: string | null,
- *   status?: string, contains?: string, host?: string, down_after_ms?: number,
+ *   status?: string, send?: string, contains?: string, host?: string, down_after_ms?: number,
  *   since: string | null, falls: number, wait_seconds?: number, observations: Observation[] }} Candidate
  * @typedef {{ name: string, site: string | null, version?: string, addresses: string[], why: string, explanation: string,
- *   lost_family?: string, decided_by?: string, last_known?: boolean, autonomous?: boolean, since: string | null, candidates: Candidate[] }} FailoverName
+ *   lost_family?: string, decided_by?: string, last_known?: boolean, is_failing?: boolean, rival_primaries?: string[], autonomous?: boolean, needs_no_quorum?: boolean,
+ *   since: string | null, candidates: Candidate[] }} FailoverName
  * @typedef {{ name: string, site: string | null, address: string, loses_check: boolean, loses_autonomy: boolean }} WeakenedList
  * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
  * @typedef {{ address: string, check: string, site: string | null, verdict: string, observations: Observation[] }} Verdict

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { url, withQuery } from '../api.js';
 import { failoverLink, failoverNames, isFrozen, position } from '../cluster.js';
 import { author, capital, checkOptions, clock, count, date, decoded, elapsed, listed, moment } from '../format.js';
-import { Confirm, openDialog } from '../forms.js';
+import { Confirm, Dialog, Field, openDialog, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { storedName } from '../query.js';
 import { may, state } from '../state.js';
@@ -63,12 +63,15 @@ function Detail({ name }) {
   const onEnd = () => (sites.length || deleted.length ? openDialog(html`<${ConfirmEnd} ended=${name} />`) : attempt(end));
   /** @param {Candidate} target */
   function onDrain({ address, standing }) {
-    const [verb, done] = standing === 'drained' ? ['resume', 'resumed'] : ['drain', 'drained'];
-    const run = () => save(`${address} ${done}`, url`/addresses/${address}/${verb}`, { method: 'POST' });
-    const affected = failoverNames().filter((list) => list !== name && list.candidates.some((target) => target.address === address));
-    if (verb === 'resume' || !affected.length) return attempt(run);
-    const titles = affected.map((list) => decoded(list.name) + (list.site ? ` in ${list.site}` : ''));
-    return openDialog(html`<${Confirm} title="Drain ${address}?" action="Drain" run=${run}>This also takes the address out of ${listed(titles)}.<//>`);
+    const verb = standing === 'drained' ? 'resume' : 'drain';
+    // The other names that a drain, or a resume, of the whole address would change.
+    const isAffected = (/** @type {Candidate} */ target) => target.address === address && Boolean(target.priority) && (target.standing === 'drained') === (verb === 'resume');
+    const affected = failoverNames().filter((list) => list.name !== name.name && list.candidates.some(isAffected));
+    const sites = others.filter((list) => verb === 'drain' && list.candidates.some(isAffected));
+    if (affected.length) return openDialog(html`<${ChooseScope} verb=${verb} address=${address} name=${name.name} others=${[...new Set(affected.map((list) => decoded(list.name)))]} />`);
+    if (!sites.length) return attempt(() => maintain(verb, address));
+    const titles = sites.map((list) => title + (list.site ? ` in ${list.site}` : ''));
+    return openDialog(html`<${Confirm} title="Drain ${address}?" action="Drain" run=${() => maintain(verb, address)}>This also takes the address out of ${listed(titles)}.<//>`);
   }
   const whyNoReturn = name.candidates[0].standing === 'drained' ? 'The primary is drained' : position(name)[0] === 'ok' ? 'It is on the primary' : 'The primary is not up';
   return html`
@@ -87,7 +90,8 @@ function Detail({ name }) {
         </div>
       </header>
       ${isFrozen(name) && html`<${Notice} role="status" title="This name is frozen"><p>It cannot move until the cluster takes changes again. The verdicts are from before.</p><//>`}
-      ${(name.decided_by || name.lost_family || name.last_known) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
+      ${name.rival_primaries && html`<${Notice} role="status" title="${listed(name.rival_primaries)} pass the check"><p>Only the primary may pass it. The name keeps its answer meanwhile.</p><//>`}
+      ${(name.decided_by || name.lost_family || name.last_known || name.is_failing) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
       <table class="matrix" aria-label="Observations">
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
         <tbody>${name.candidates.map((target) => html`
@@ -104,6 +108,24 @@ function Detail({ name }) {
       </table>
       <${Timeline} name=${name} />
     </div>`;
+}
+
+/** Drains or resumes an address, for all its names or for one. @param {string} verb @param {string} address @param {string} [name] */
+function maintain(verb, address, name) {
+  const done = `${address} ${verb === 'drain' ? 'drained' : 'resumed'}${name ? ` for ${decoded(name)}` : ''}`;
+  return save(done, withQuery(url`/addresses/${address}/${verb}`, { name }), { method: 'POST' });
+}
+
+/** Asks whether a drain or a resume is for the whole machine or for one service. @param {{ verb: string, address: string, name: string, others: string[] }} props */
+function ChooseScope({ verb, address, name, others }) {
+  const form = useForm({ scope: 'name' });
+  const scopes = [['name', `Only ${decoded(name)}`], ['all', 'All names of this address']];
+  const onSubmit = () => maintain(verb, address, form.values.scope === 'name' ? name : undefined).then(form.close);
+  return html`
+    <${Dialog} title="${capital(verb)} ${address}?" action=${capital(verb)} form=${form} onSubmit=${onSubmit}>
+      <p>The address is also ${verb === 'drain' ? 'in' : 'drained for'} ${listed(others)}.</p>
+      <${Field} form=${form} name="scope" label="${capital(verb)} it for" options=${scopes} />
+    <//>`;
 }
 
 /** The lists of the other sites for this name. @param {FailoverName} name */
@@ -166,11 +188,11 @@ function opinion(seen, target, problem) {
 }
 
 /** @param {{ target: Candidate }} props */
-function Verdict({ target: { verdict, observations, since, falls, wait_seconds: wait } }) {
+function Verdict({ target: { verdict, observations, since, falls, standing, wait_seconds: wait } }) {
   const opinions = observations.filter((it) => it.opinion !== 'not_allowed');
   if (!verdict || (observations.length && !opinions.length)) return html`<b class="wait">Unchecked</b>${verdict && html`<small>Not in [checks] allow</small>`}`;
   const agreeing = opinions.filter((it) => ['up', 'failing'].includes(it.opinion) === (verdict === 'up')).length;
-  const basis = wait ? `Up again; waits ${wait < 60 ? `${wait} s` : `${wait / 60} min`} after ${count(falls, 'fall')}` : `${agreeing} of ${opinions.length}`;
+  const basis = wait ? `Up again; ${standing === 'drained' ? 'a resume ends its wait' : `waits ${wait < 60 ? `${wait} s` : `${wait / 60} min`} after ${count(falls, 'fall')}`}` : `${agreeing} of ${opinions.length}`;
   const isOutdated = verdict === 'up' && opinions.length > 0 && !agreeing;
   return html`<b class=${isOutdated ? 'warn' : verdict === 'up' ? 'ok' : 'bad'}>${isOutdated ? 'Was up' : capital(verdict)}</b><small>${basis}${since && !wait && `, since ${moment(since)}`}</small>`;
 }
@@ -235,7 +257,7 @@ function Timeline({ name }) {
 }
 
 /** @type {Record<string, string>} */
-const MODES = { failback: 'Moves back when the primary has recovered.', autonomous: 'Moves back when the primary has recovered. A node without quorum decides alone.', stay: 'Stays on the standby until you move it back.', elected: 'Follows the server that passes the check.' };
+const MODES = { failback: 'Moves back when the primary has recovered.', autonomous: 'Moves back when the primary has recovered. A node without quorum decides alone.', stay: 'Stays on the standby until you move it back.', elected: 'Follows the server that passes the check, also without quorum.' };
 /** @type {Record<string, string>} */
 const STANDINGS = { answer: ', in use', drained: ', drained', disabled: ', disabled' };
 /** @type {Record<string, string>} */

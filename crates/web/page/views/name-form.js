@@ -178,6 +178,11 @@ const FailoverFields = ({ form, isNew }) => html`
       <${Field} form=${form} name="host" label="Host in the request" optional placeholder=${form.values.hostname} />
     </div>
     <${Field} form=${form} name="contains" label="Text in the answer" optional mono />`}
+  ${isTcp(form.values) && html`
+    <div class="pair">
+      <${Field} form=${form} name="send" label="Text to send" optional mono placeholder=${String.raw`INFO replication\r\n`} help="No password: every reader can see it." />
+      <${Field} form=${form} name="contains" label="Text in the answer" optional mono placeholder="role:master" />
+    </div>`}
   <${Field} form=${form} name="mode" label="When the primary recovers" options=${MODES} />
   <details>
     <summary>Times and site</summary>
@@ -198,7 +203,7 @@ function failoverValues(name) {
   return {
     primary, standby: standbys.join('\n'), check: first?.check ?? '', mode: first?.mode ?? 'failback', site: name?.site ?? '',
     interval_ms: String(first?.interval_ms ?? ''), timeout_ms: first?.timeout_ms === first?.interval_ms ? '' : String(first?.timeout_ms),
-    status: first?.status ?? '', contains: first?.contains ?? '', host: first?.host ?? '', down_after_ms: String(first?.down_after_ms ?? ''),
+    status: first?.status ?? '', send: first?.send ?? '', contains: first?.contains ?? '', host: first?.host ?? '', down_after_ms: String(first?.down_after_ms ?? ''),
   };
 }
 
@@ -211,13 +216,17 @@ function failoverBody(values) {
   const check = some(values.check.trim());
   const [interval_ms, timeout_ms, down_after_ms = 0] = ['interval_ms', 'timeout_ms', 'down_after_ms'].map((field) => (check && values[field].trim() ? whole(values, field) : undefined));
   // The node keeps an option that the request lacks.
-  const [status, contains, host] = ['status', 'contains', 'host'].map((field) => (isHttp(values) ? values[field].trim() : ''));
-  const options = check && { status, contains, host, down_after_ms };
+  const [status, host] = ['status', 'host'].map((field) => (isHttp(values) ? values[field].trim() : ''));
+  const [send, contains] = [isTcp(values) ? values.send.trim() : '', values.contains.trim()];
+  const options = check && { status, send, contains, host, down_after_ms };
   return { addresses: pools.filter((pool) => pool.length), check, interval_ms, timeout_ms, ...(options || {}), mode: values.mode, site: some(values.site.trim()) };
 }
 
 /** @param {Record<string, string>} values */
 const isHttp = (values) => /^\s*http/i.test(values.check);
+
+/** @param {Record<string, string>} values */
+const isTcp = (values) => /^\s*tcp/i.test(values.check);
 
 /** @template {{ length: number }} T @param {T} value */
 const some = (value) => (value.length ? value : undefined);
