@@ -64,7 +64,7 @@ struct Args {
     /// Instead of random faults, send a request to a leader that does not know of its successor
     #[arg(long, conflicts_with_all = ["two_boxes", "failover", "recovery", "clocks", "alarms"])]
     stale_leader: bool,
-    /// Instead of random faults, cut the link between two sites beside a witness, with the leader at each place
+    /// Instead of random faults, cut the link between two sites, with the leader at each place; the seed chooses the layout
     #[arg(long, conflicts_with_all = ["two_boxes", "failover", "recovery", "clocks", "alarms", "stale_leader"])]
     two_sites: bool,
     /// Run two nodes without a third vote, and let an admin confirm that one or both continue alone

@@ -24,6 +24,7 @@ use crate::observe::Observer;
 use crate::pki::Pki;
 use crate::trace::{self, note, set_source};
 use crate::{clock, entropy, panics};
+use failover::database::Layout;
 use hosts::RenderOptions;
 use hosts_formats::render::render;
 use members::Members;
@@ -77,7 +78,7 @@ pub(crate) enum Mode {
     Alarms,
     /// It has no random faults, and a leader that does not know of its successor.
     StaleLeader,
-    /// It has no random faults, and two sites whose link is cut while a witness reaches both.
+    /// It has no random faults, and two sites whose link is cut. The seed chooses the [`Layout`].
     TwoSites,
     /// It has two nodes without a third vote, which continue alone after confirmations.
     Pair,
@@ -101,7 +102,10 @@ pub(crate) fn run(
         Mode::Clocks => run.run_clocks(),
         Mode::Alarms => run.run_alarms(),
         Mode::StaleLeader => run.run_stale_leader(),
-        Mode::TwoSites => run.run_two_sites(),
+        Mode::TwoSites => match Layout::of(seed) {
+            Some(layout) => run.run_database(layout),
+            None => run.run_two_sites(),
+        },
         Mode::Pair => run.run_pair(),
     };
     let mut report = Report {
@@ -179,6 +183,8 @@ impl Run {
         };
         let nodes = if two_boxes || mode == Mode::Pair {
             2
+        } else if mode == Mode::TwoSites && Layout::of(seed) == Some(Layout::FiveVoters) {
+            5
         } else {
             nodes
         };
@@ -193,7 +199,10 @@ impl Run {
             let machine = match failover {
                 true => failover::placed(machine, seed, &net).with_leases(leases::config()?),
                 false if mode == Mode::Clocks => machine.with_default_retention(),
-                false if mode == Mode::TwoSites => failover::two_sites::placed(machine),
+                false if mode == Mode::TwoSites => match Layout::of(seed) {
+                    Some(_) => failover::database::placed(machine),
+                    None => failover::two_sites::placed(machine),
+                },
                 false => machine,
             };
             Ok::<_, Box<dyn Error>>(with_folder(machine, nas.as_ref()))

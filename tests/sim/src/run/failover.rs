@@ -1,5 +1,6 @@
 //! A run with failover names instead of clients: services fail during the usual faults, and an operator drains them.
 
+pub(super) mod database;
 mod deletions;
 pub(super) mod two_sites;
 
