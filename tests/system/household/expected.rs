@@ -31,7 +31,7 @@ impl Model {
         let site = self.site(lan);
         let answers = |name| match known.entries.get(name) {
             Some(entry) if FAILOVER.contains(&name) && site != Some("rome") => {
-                let servers = self.choices(entry.servers(lan), known.drained, lan);
+                let servers = self.choices(entry.servers(lan), known.drained_for(name), lan);
                 servers.map(|it| self.shape.web_address(it)).collect()
             }
             Some(entry) if !FAILOVER.contains(&name) && entry.site.or(site) == site => {
@@ -195,7 +195,7 @@ impl Model {
             Folder if self.shape.has_vote_file() && self.members().count() == 2 => {
                 ("THIRD_VOTE", String::new())
             }
-            Web(it) if self.data.names.drained != Some(it) => {
+            Web(it) if self.data.names.drained_for(FAILOVER[1]) != Some(it) => {
                 ("ADDRESS_DOWN", self.shape.web_address(it))
             }
             _ => return None,
@@ -238,11 +238,14 @@ impl Model {
         needed.extend(shut.map(|&it| sign("VIP", &self.name(it))));
         let missing = self.members().filter(|&it| self.is_missing(it));
         needed.extend(missing.map(|it| sign("NODE_SILENT", &self.name(it))));
-        let Names { entries, drained } = &self.data.names;
+        let names = &self.data.names;
         let is_judged = self.majority.iter().any(|&it| self.shape.lan(it) == 1);
         for name in FAILOVER.into_iter().filter(|_| is_judged) {
-            let order = entries.get(name).map(|it| it.servers(1));
-            let usable = order.iter().flatten().filter(|&&it| Some(it) != *drained);
+            let order = names.entries.get(name).map(|entry| entry.servers(1));
+            let usable = order
+                .iter()
+                .flatten()
+                .filter(|&&it| Some(it) != names.drained_for(name));
             match usable.map(|&it| self.has(Web(it))).collect::<Vec<_>>()[..] {
                 [true] | [true, true] => needed.push(sign("NAME_DOWN", name)),
                 [true, false] if !self.has(Tunnel) => needed.push(sign("NAME_MOVED", name)),
@@ -296,7 +299,11 @@ impl Step {
             self,
             Add(_) | Change(_) | Delete(_) | Move(_) | Undo | Rollback
         );
-        !changes_names && !matches!(self, Drain(_) | Resume | Snapshot | Night | Wait)
+        !changes_names
+            && !matches!(
+                self,
+                Drain(_) | DrainName(_) | Resume | Snapshot | Night | Wait
+            )
     }
 }
 

@@ -591,7 +591,7 @@ impl House {
         for (&name, entry) in &model.data.names.entries {
             match FAILOVER.contains(&name) {
                 true => rows.extend((0..2).map(|it| {
-                    let is_drained = model.data.names.drained == Some(it);
+                    let is_drained = model.data.names.drained_for(name) == Some(it);
                     (name.to_owned(), model.shape.web_address(it), is_drained)
                 })),
                 false => rows.extend([(name.to_owned(), entry.address(), false)]),

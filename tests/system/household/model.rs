@@ -77,6 +77,18 @@ pub(crate) struct Data {
 pub(crate) struct Names {
     pub(crate) entries: BTreeMap<Name, Entry>,
     pub(crate) drained: Option<Server>,
+    /// Whether only the first failover name has left that server.
+    pub(crate) is_drain_limited: bool,
+}
+
+impl Names {
+    /// The server that the failover name `name` does not use.
+    pub(crate) fn drained_for(&self, name: Name) -> Option<Server> {
+        if self.is_drain_limited && name != FAILOVER[0] {
+            return None;
+        }
+        self.drained
+    }
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -225,6 +237,8 @@ impl Model {
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             // Its end needs the verdicts of each site that has a node.
             Delete(name) if FAILOVER.contains(&name) && sites && self.is_out_of_reach(2) => false,
+            // Without that name, the drain of one name would be that of the whole server.
+            Delete(name) if FAILOVER.contains(&name) && names.is_drain_limited => false,
             Add(name) => changes && !exists(name) && name != PUBLIC_HOST,
             Change(name) | Reserve(name) => changes && exists(name),
             Delete(name) => {
@@ -238,6 +252,7 @@ impl Model {
                 let is_known = !sites || self.majority.len() == 3 && !self.has(Site);
                 changes && is_known && names.drained.is_none() && !self.is_troubled(1 - server)
             }
+            DrainName(server) => exists(FAILOVER[1]) && self.permits(Drain(server)),
             Resume => changes && names.drained.is_some(),
             Undo => changes && self.undone.is_some(),
             Snapshot => changes,
@@ -366,7 +381,14 @@ impl Model {
             }
             Reserve(name) => names.entries.get_mut(name).unwrap().has_mac ^= true,
             Drain(server) => names.drained = Some(server),
-            Resume => names.drained = None,
+            DrainName(server) => {
+                names.drained = Some(server);
+                names.is_drain_limited = true;
+            }
+            Resume => {
+                names.drained = None;
+                names.is_drain_limited = false;
+            }
             Undo => *names = self.undone.take().unwrap(),
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,

@@ -323,6 +323,11 @@ impl House {
                 None => format!("host update {name} --clear-site"),
             },
             Drain(server) => format!("failover drain {}", web(server)),
+            DrainName(server) => format!("failover drain {} --name {}", web(server), FAILOVER[0]),
+            Resume if before.data.names.is_drain_limited => {
+                let server = before.data.names.drained.unwrap();
+                format!("failover resume {} --name {}", web(server), FAILOVER[0])
+            }
             Resume => format!("failover resume {}", web(before.data.names.drained.unwrap())),
             Undo => format!("undo {}", self.revision),
             Snapshot => format!("snapshot create --name {}", snapshot()),

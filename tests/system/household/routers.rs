@@ -72,7 +72,8 @@ impl Model {
             Repair(Fault::Router(gate, Mishap::Reset)) => {
                 self.speaks(0) && self.router_replies(gate)
             }
-            Add(_) | Change(_) | Delete(_) | Undo | Snapshot | Rollback | Drain(_) | Resume => true,
+            Add(_) | Change(_) | Delete(_) | Undo | Snapshot | Rollback | Drain(_)
+            | DrainName(_) | Resume => true,
             Reboot(_) | Upgrade(_) | Wait | Repair(_) | On(..) | Edit(_) | Withdraw(_) => true,
             Begin(Fault::Power(_) | Fault::Node(_) | Fault::Link(_)) => true,
             _ => !has_routers,

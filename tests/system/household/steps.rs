@@ -64,6 +64,8 @@ pub(crate) enum Step {
     /// Deletes such a name by a command.
     Withdraw(Name),
     Drain(Server),
+    /// Drains a server only for the first failover name.
+    DrainName(Server),
     Resume,
     Undo,
     Snapshot,
@@ -256,7 +258,7 @@ impl Step {
             Resume, Undo, Snapshot, Rollback, Night, Restore, Wait, Renew, Reset,
         ];
         let mut faults = vec![Blackout, Internet, Folder, Tunnel, Site, Web(0), Web(1)];
-        all.extend([Drain(0), Drain(1)]);
+        all.extend([Drain(0), Drain(1), DrainName(0), DrainName(1)]);
         all.extend(
             Shape::Unbound
                 .names()
@@ -362,6 +364,7 @@ impl fmt::Display for Step {
             }
             On(source, act) => write!(f, "{verb} {source} {act}"),
             Drain(server) => write!(f, "{verb} web{}", server + 1),
+            DrainName(server) => write!(f, "drain web{} for {}", server + 1, FAILOVER[0]),
             Restart(gate) => write!(f, "{verb} router{}", gate + 1),
             Begin(fault) => write!(f, "fault {fault}"),
             Trouble(fault, kind) => write!(f, "fault {fault} {}", word(&kind)),
