@@ -14,7 +14,7 @@ new=$root.new
 installed="systemd systemd-sysv dbus sudo iproute2 procps netbase"
 # A story installs these with apt, from a repository inside the machine.
 available="dnsmasq unbound keepalived bind9-dnsutils openssh-server openssh-client python3 python3-apt systemd-resolved
-    cloud-init ufw curl"
+    cloud-init ufw curl redis-server redis-sentinel"
 
 inside() {
     env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive ${http_proxy:+"http_proxy=$http_proxy"} \

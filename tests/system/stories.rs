@@ -3,6 +3,7 @@
 //! The owner types commands with `sudo`, and a separate device judges the result.
 
 mod ansible;
+mod database;
 mod failing_services;
 mod followed_names;
 mod lan;

@@ -28,6 +28,23 @@ impl Site {
         [berlin, paris]
     }
 
+    /// Starts a third place with 10.3.0.0/24, and a link of its own to each site. It forwards nothing between them.
+    pub(crate) fn third_place(sites: [&Self; 2]) -> Self {
+        let third = Self::boot("10.3.0", "198.18.0.3");
+        for (site, number) in sites.into_iter().zip(1..) {
+            add_cable(&site.router, "far", &third.router, &format!("far{number}"));
+            site.router.run(&format!(
+                "ip address add 10.0.{number}.1/24 dev far; ip link set dev far up
+                ip route add 10.3.0.0/24 via 10.0.{number}.3"
+            ));
+            third.router.run(&format!(
+                "ip address add 10.0.{number}.3/24 dev far{number}; ip link set dev far{number} up
+                ip route add 10.{number}.0.0/24 via 10.0.{number}.1"
+            ));
+        }
+        third
+    }
+
     fn boot(prefix: &'static str, public_address: &'static str) -> Self {
         let switch = Switch::boot_with_prefix(prefix);
         switch
