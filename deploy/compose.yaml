@@ -8,11 +8,12 @@ services:
     container_name: router-hosts
     # Other nodes reach it at the address of the machine.
     network_mode: host
-    # It finds the process of the resolver, sends it a signal, and writes among its files. It needs no socket of Docker.
+    # Its root service finds the process of the resolver, sends it a signal, and writes among its files. It needs no socket of
+    # Docker. With SETGID and SETUID, the node itself gets another user, and no capability.
     pid: host
     user: "0:0"
     cap_drop: [ALL]
-    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL, SETGID, SETUID]
     volumes:
       - ./data:/data
       # The settings of the resolver, as in its own compose file; also /etc/dnsmasq.d if it reads that. AdGuard Home needs no such line.

@@ -49,7 +49,10 @@ packed -C "$folder" --owner=0 --group=0 -cf "$layout/layer" .
 # A new volume gets the owner of this folder, so that the user of the container can write there.
 mkdir "$layout/data"
 packed -C "$layout" --owner=65532 --group=65532 --mode=0700 -rf "$layout/layer" ./data
-rmdir "$layout/data"
+# The supervisor creates the directory of the root service's socket there, as any user.
+mkdir "$layout/run"
+packed -C "$layout" --owner=0 --group=0 --mode=1777 -rf "$layout/layer" ./run
+rmdir "$layout/data" "$layout/run"
 content=$(digest "$layout/layer")
 gzip "-${GZIP_LEVEL:-9}n" "$layout/layer"
 layer=$(blob "$layout/layer.gz")

@@ -59,6 +59,7 @@ replace_program() {
     old=$(mktemp)
     cp "$program" "$old"
     service stop
+    service stop -root 2>/dev/null || true # version 0.10 has none
     # In place, which fails without a change while a node still runs.
     if ! cat "$1" >"$program"; then
         cat "$old" >"$program" || true
@@ -101,7 +102,14 @@ install_files() {
     restore_settings "$program"
     if [ -e "$was_enabled" ]; then service enable && rm "$was_enabled"; fi
     # The node transfers leadership before it stops.
-    if has_service; then service restart; fi
+    if has_service; then
+        [ "$system" != systemd ] || install_services "$program"
+        service stop
+        service restart -root
+        service start
+    elif [ -d /run/systemd/system ] && [ -d /etc/systemd/system/router-hosts.service.d ]; then
+        install_services "$program"
+    fi
     [ ! -e /etc/router-hosts/vip.toml ] || service restart -vip || true
     echo "$version is installed"
     [ -e /etc/router-hosts/node.toml ] || echo "Next: ${SUDO_USER:+sudo }router-hosts init, or the join command that it has printed on another machine"
@@ -109,12 +117,12 @@ install_files() {
 
 remove_files() {
     [ ! -e /etc/router-hosts/vip.toml ] || service stop -vip || true
-    [ ! -e /etc/systemd/system/router-hosts-edits.service ] || service stop -edits || true
     if has_service; then
         service stop
         service disable
         [ ! -e /etc/router-hosts/node.toml ] || touch "$was_enabled"
     fi
+    if [ -e /etc/router-hosts/node.toml ]; then { service stop -root && service disable -root; } || true; fi
     # The installed program may be older, or gone.
     withdraw_names files/usr/bin/router-hosts
     (cd files && find . -type f) | while read -r file; do

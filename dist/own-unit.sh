@@ -1,8 +1,9 @@
 #!/bin/sh
-# Removes the unit that `router-hosts init` or `join` has written for a program without a package: it would hide the
-# unit of the package. The .deb package contains these lines, too.
+# Removes the units that `router-hosts init` or `join` has written for a program without a package: they would hide the
+# units of the package. The .deb package contains these lines, too.
 set -eu
 own=/etc/systemd/system/router-hosts.service
+! grep -qs '^# router-hosts wrote this unit' "${own%.service}-root.service" || rm "${own%.service}-root.service"
 if grep -qs '^# router-hosts wrote this unit' "$own"; then
     old=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$own")
     rm "$own"

@@ -83,9 +83,11 @@ compressed() {
 lay_out() {
     put 755 "$program" usr/bin/router-hosts
     put 644 deploy/systemd/router-hosts.service usr/lib/systemd/system/router-hosts.service
+    put 644 deploy/systemd/router-hosts-root.service usr/lib/systemd/system/router-hosts-root.service
     put 644 deploy/systemd/router-hosts.sysusers.conf usr/lib/sysusers.d/router-hosts.conf
     put 644 deploy/systemd/router-hosts.tmpfiles.conf usr/lib/tmpfiles.d/router-hosts.conf
     put 755 deploy/openwrt/router-hosts.init etc/init.d/router-hosts
+    put 755 deploy/openwrt/router-hosts-root.init etc/init.d/router-hosts-root
     put 755 deploy/openwrt/router-hosts-vip.init etc/init.d/router-hosts-vip
     put 644 deploy/openwrt/sysupgrade.sh lib/upgrade/router-hosts.sh
 
@@ -94,7 +96,7 @@ lay_out() {
     [ -z "$notices" ] || compressed <"$notices" >"$tree/$licences/third-party.txt.gz"
     examples=usr/share/doc/router-hosts/examples
     for file in node.toml client.toml dnsmasq/node.toml dnsmasq/dnsmasq.conf openwrt/node.toml \
-        systemd/etc-hosts.conf systemd/following.conf systemd/signal-resolver.conf prometheus/alerts.yml grafana/router-hosts.json; do
+        prometheus/alerts.yml grafana/router-hosts.json; do
         put 644 deploy/$file $examples/$file
     done
     for file in home-assistant.sh mail.sh ntfy.sh; do put 755 deploy/alarms/$file $examples/alarms/$file; done

@@ -28,12 +28,10 @@ if [ -e /etc/router-hosts/node.toml ]; then
     echo "In a pair, first run \`router-hosts cluster continue\` there. Other clusters without a quorum need \`cluster recover\`."
 fi
 [ ! -x /etc/init.d/router-hosts-names ] || /etc/init.d/router-hosts-names remove
-rm -rf /etc/router-hosts /var/lib/router-hosts
+rm -rf /etc/router-hosts /var/lib/router-hosts /var/lib/router-hosts-root
 # `router-hosts init` and `join` write these.
-rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
-rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
-for unit in router-hosts-early.service router-hosts-boot.service router-hosts-edits.service; do
-    rm -f "/etc/systemd/system/$unit" "/etc/systemd/system/multi-user.target.wants/$unit"
+for unit in router-hosts.service router-hosts-root.service; do
+    rm -rf "/etc/systemd/system/$unit" "/etc/systemd/system/$unit.d" "/etc/systemd/system/multi-user.target.wants/$unit"
 done
 # `router-hosts backup schedule` writes these. The backups stay.
 if [ -d /run/systemd/system ] && [ -e /etc/systemd/system/router-hosts-backup.timer ]; then

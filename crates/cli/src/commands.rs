@@ -227,6 +227,8 @@ fn set_up(global: &Global, command: impl AsyncFnOnce(&Output) -> Result<(), Fail
     beside_job(global, async |output| {
         #[cfg(feature = "node")]
         let _lock = ResolverLock::for_command(&own_node::terminal::Terminal(output)).await?;
+        #[cfg(feature = "node")]
+        machine::system::own_cluster::follow_returned_node().await;
         command(output).await
     })
 }

@@ -175,6 +175,7 @@ fn the_systemd_stop_timeout_exceeds_the_shutdown_time() {
 fn the_openwrt_script_has_the_settings_of_the_systemd_unit() {
     // Not a shell: `logread -e router-hosts` finds log lines by the name of the program.
     assert_eq!(procd_parameter("command "), settings("ExecStart")[0]);
+    assert_eq!(procd_parameter("user "), settings("User")[0]);
     assert!(
         procd_parameter("respawn ").ends_with(" 0"),
         "it never gives up"
@@ -186,7 +187,7 @@ fn the_openwrt_script_has_the_settings_of_the_systemd_unit() {
 fn a_machine_without_a_configuration_starts_no_node() {
     assert_eq!(
         settings("ConditionPathExists"),
-        [settings("ExecStart")[0].rsplit(' ').next().unwrap()]
+        [settings("ExecStart")[0].split(' ').nth(3).unwrap()]
     );
     let machine = "test() { echo \"$@\"; false; }; procd_open_instance() { echo started; }";
     let printed = shell(&format!(
@@ -287,15 +288,15 @@ fn openwrt_limits_its_writes_of_hosts_to_flash() {
 
 /// procd restarts a service whatever its exit status is.
 #[test]
-fn a_node_on_openwrt_ends_its_service_if_a_restart_does_not_help() {
+fn a_node_on_openwrt_only_waits_if_a_restart_does_not_help() {
     let parameter = procd_parameter("env ");
     let (variable, service) = parameter.split_once('=').unwrap();
     let dir = tempfile::tempdir().unwrap();
-    // A shell writes the stub of `ubus`: no other test can start a process that still has the file open.
-    let ubus = dir.path().join("ubus");
-    let ubus = ubus.display();
+    // A shell writes the stub of `sleep`: no other test can start a process that still has the file open.
+    let sleep = dir.path().join("sleep");
+    let sleep = sleep.display();
     shell(&format!(
-        "printf '#!/bin/sh\\necho \"$@\"\\n' >{ubus}; chmod +x {ubus}"
+        "printf '#!/bin/sh\\necho \"$@\"\\n' >{sleep}; chmod +x {sleep}"
     ));
     let ended = Command::new(env!("CARGO_BIN_EXE_router-hosts"))
         // Its certificates do not exist.
@@ -309,7 +310,7 @@ fn a_node_on_openwrt_ends_its_service_if_a_restart_does_not_help() {
     assert!(errors.contains("key.pem"), "{errors}");
     assert_eq!(
         String::from_utf8_lossy(&ended.stdout),
-        "call service delete {\"name\":\"router-hosts\"}\n",
+        "2147483647\n",
         "{errors}"
     );
 }
@@ -317,10 +318,11 @@ fn a_node_on_openwrt_ends_its_service_if_a_restart_does_not_help() {
 /// A parameter that the OpenWrt script gives to procd.
 fn procd_parameter(key: &str) -> String {
     // `test` stands for the machine, which has a configuration.
-    let procd = "procd_open_instance() { :; }; procd_close_instance() { :; }; procd_set_param() { echo \"$@\"; }; test() { :; }; chmod() { :; }";
-    let printed = shell(&format!(
-        "{procd}; . ./openwrt/router-hosts.init; start_service"
-    ));
+    let procd = "procd_open_instance() { :; }; procd_close_instance() { :; }; procd_set_param() { echo \"$@\"; }; test() { :; }";
+    let machine = "root_service() { :; }; enabled() { :; }; grep() { :; }; pgrep() { :; }";
+    let script = fs::read_to_string(deploy().join("openwrt/router-hosts.init")).unwrap();
+    let script = script.replace("/etc/init.d/router-hosts-root", "root_service");
+    let printed = shell(&format!("{procd}; {machine}\n{script}\nstart_service"));
     let value = printed.lines().find_map(|line| line.strip_prefix(key));
     value.unwrap().to_owned()
 }
@@ -396,8 +398,7 @@ fn shell(script: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Without an error number, a filtered system call kills the process. `fchown` is filtered, and the node calls it if
-/// another user owns the hosts file.
+/// Without an error number, a filtered system call kills the process. An alarm hook may make such a call.
 #[test]
 fn the_systemd_unit_denies_a_system_call_without_killing_the_process() {
     let filters = settings("SystemCallFilter");
@@ -409,7 +410,7 @@ fn the_systemd_unit_denies_a_system_call_without_killing_the_process() {
 }
 
 #[test]
-fn the_user_and_directory_of_the_unit_are_created() {
+fn the_user_of_the_unit_is_created_and_does_not_own_the_hosts_file() {
     let fields = |name: &str| -> Vec<String> {
         let text = fs::read_to_string(deploy().join("systemd").join(name)).unwrap();
         let line = text.lines().find(|line| !line.starts_with('#')).unwrap();
@@ -418,9 +419,7 @@ fn the_user_and_directory_of_the_unit_are_created() {
     let user = settings("User").remove(0);
     assert_eq!(fields("router-hosts.sysusers.conf")[..2], ["u", &user]);
     let folder = fields("router-hosts.tmpfiles.conf");
-    let writable = settings("ReadWritePaths").remove(0);
-    assert_eq!(writable.trim_start_matches('-'), folder[1]);
-    assert_eq!(folder[3..5], [user.as_str(), &user]);
+    assert_eq!(folder[3..5], ["root", "root"]);
 }
 
 /// tests/packages installs them.

@@ -16,7 +16,6 @@ use crate::resolver::find::Resolver;
 use crate::resolver::{Kind, ONLY_ROOT};
 use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
-use crate::system::service::{edits, read_access};
 use crate::system::{files, require_linux, require_root};
 use client::router::{destination, kind_of_copy};
 use client::signals::Interrupt;
@@ -24,6 +23,7 @@ use client::{Client, RequestKey, View};
 use findings::faults::following::{FollowFault, FollowingFault};
 use findings::{Code, Finding, Subject, SubjectKind};
 use hosts::{FollowedFrom, Owner};
+use node_config::owner::AsOwner;
 use proto::cluster::FollowedResolver;
 use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
@@ -37,11 +37,6 @@ use tokio::time::{Instant, sleep};
 /// Fails unless this process can switch following for a router. `router add` checks that before it adds one.
 pub fn require_own_node() -> Result<(), Failure> {
     find_node()?.service.map(drop).ok_or_else(no_service)
-}
-
-/// Fails unless this machine can disable the entries of its own resolver. `--entries follow` checks that before it changes anything.
-pub(crate) fn require_editable() -> Result<(), Failure> {
-    edits::obstacle(&find_node()?).map_or(Ok(()), Err)
 }
 
 /// What a command does about the permission to disable a resolver's entries.
@@ -110,11 +105,6 @@ impl Source {
             Some(name) => follow.routers.contains(name),
             None => follow.resolver,
         }
-    }
-
-    /// What a question offers: disabling entries, unless this machine cannot do that.
-    pub(crate) fn offered_edits(&self) -> Edits {
-        Edits::of_flag(self.router.is_some() || edits::obstacle(&self.node).is_none())
     }
 
     pub(crate) fn owner(&self) -> Owner {
@@ -189,7 +179,8 @@ impl Source {
     ) -> Result<FollowReport, Failure> {
         let _spinner = user.spinner("following the entries");
         let config = &self.node.config;
-        resolving::following::begin_again(config, self.router.as_deref())
+        AsOwner::of(&config.data_dir)
+            .and_then(|_owner| resolving::following::begin_again(config, self.router.as_deref()))
             .map_err(|cause| files::unusable(&config.data_dir, cause))?;
         self.switch(Some(edits), client).await?;
         self.after_start(client).await
@@ -354,12 +345,9 @@ impl Source {
             config: path.clone(),
             service: Some(self.node.service.ok_or_else(no_service)?),
         };
-        let mut texts = vec![(path.as_path(), Some(text.as_str()))];
-        texts.extend(read_access::drop_in(&self.node, follow.resolver)?);
         // A node that restarts would wait for this client.
         client.disconnect();
-        node_change::apply(&node, &texts).await?;
-        edits::switch(&self.node, follow.allow_edits)
+        node_change::apply(&node, &[(path, Some(&text))]).await
     }
 
     fn config_text(&self) -> Result<String, Failure> {
@@ -385,12 +373,11 @@ impl Source {
                 && followed.is_current
                 && is_awaited(followed)
             {
-                let could_allow = !followed.allows_edits && self.offered_edits() == Edits::Allow;
                 return Ok(FollowReport {
                     resolver: self.place().to_string(),
                     is_followed: true,
                     allows_edits: followed.allows_edits,
-                    edits_command: could_allow.then(|| self.edits_command()),
+                    edits_command: (!followed.allows_edits).then(|| self.edits_command()),
                     rows: followed.rows,
                     is_only_list: false,
                     shared_lists: Vec::new(),

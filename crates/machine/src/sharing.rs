@@ -23,6 +23,7 @@ use crate::system::node_change;
 use crate::system::remove_file;
 use node::InstalledNode;
 use node_config::config::Config;
+use node_config::owner::AsOwner;
 use reports::failure::Failure;
 use resolver_control::Target as _;
 use std::time::Duration;
@@ -53,12 +54,7 @@ async fn start(table: &Table, settings: &Settings) -> Result<(), Failure> {
     let node = InstalledNode::find()?;
     table.require_service(&node)?;
     let config = without(table, &node).await? + "\n" + &settings.table;
-    let mut texts = Vec::new();
-    if let Some(drop_in) = table.drop_in(&node) {
-        texts.push((drop_in, settings.drop_in.as_deref()));
-    }
-    texts.push((&node.files.config, Some(&config)));
-    node_change::apply(&node.files, &texts).await
+    node_change::apply(&node.files, &[(&node.files.config, Some(&config))]).await
 }
 
 /// Restarts the node without the table, if it has that, or an interrupted command has left a part of it. Returns whether
@@ -67,22 +63,20 @@ async fn stop(table: &Table) -> Result<bool, Failure> {
     let node = InstalledNode::find()?;
     let path = node.files.config.as_path();
     let state_file = table.state_file(&node);
-    let drop_in = table.drop_in(&node);
     let is_set_up = table.is_in(&node.files.read(path).await?.unwrap_or_default())
-        || state_file.exists()
-        || drop_in.is_some_and(std::path::Path::exists);
+        || state_file.exists();
     if !is_set_up {
         return Ok(false);
     }
 
     table.require_service(&node)?;
     let config = without(table, &node).await?;
-    let mut texts = vec![(path, Some(config.as_str()))];
-    texts.extend(drop_in.map(|drop_in| (drop_in, None)));
-    node_change::apply(&node.files, &texts).await?;
+    node_change::apply(&node.files, &[(path, Some(&config))]).await?;
 
     // This is last, so that a repeated command knows of a missing restart.
-    remove_file(&state_file).map_err(|cause| unusable(&state_file, cause))?;
+    AsOwner::of(&node.data_dir)
+        .and_then(|_owner| remove_file(&state_file))
+        .map_err(|cause| unusable(&state_file, cause))?;
     Ok(true)
 }
 

@@ -7,6 +7,8 @@ pub(crate) mod hand_over;
 pub mod image_backups;
 pub(crate) mod node_change;
 pub mod node_client;
+pub(crate) mod node_user;
+pub mod own_cluster;
 pub(crate) mod own_node;
 pub(crate) mod ports;
 pub mod procd;
@@ -14,6 +16,7 @@ pub(crate) mod readers;
 pub mod resolver_lock;
 pub(crate) mod service;
 pub mod supervisor;
+pub(crate) mod vote_folders;
 
 pub use own_node::load;
 pub use service::Service;

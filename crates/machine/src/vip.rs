@@ -49,6 +49,7 @@ use std::cell::LazyCell;
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::num::NonZeroU8;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use vip::questions::Asker;
@@ -243,7 +244,9 @@ impl Settings {
         let written = match new.is_empty() {
             true => fs::remove_file(&self.path),
             false => fs::create_dir_all(atomic_file::directory(&self.path))
-                .and_then(|()| atomic_file::replace(&self.path, text.as_bytes()).flatten()),
+                .and_then(|()| atomic_file::replace(&self.path, text.as_bytes()).flatten())
+                // The node reads it, whatever the umask is.
+                .and_then(|()| fs::set_permissions(&self.path, fs::Permissions::from_mode(0o644))),
         };
         written.map_err(|cause| unusable(&self.path, &cause))?;
         self.service

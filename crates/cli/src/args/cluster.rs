@@ -237,7 +237,7 @@ pub(crate) enum Vote {
         #[arg(long)]
         if_not_exists: bool,
     },
-    /// Let the service of this machine write in the folder, and restart it (as root)
+    /// Let the node of this machine use the folder (as root)
     #[cfg(feature = "node")]
     #[command(after_help = "Example:\n  sudo router-hosts cluster vote allow /mnt/nas/home")]
     Allow {

@@ -89,14 +89,10 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts vip run", MOVES),
     ("router-hosts dns connect", CONNECTS),
     (
-        "router-hosts dns prepare",
-        "it needs a boot; tests/system/stories/raspberry_pi.rs runs it",
+        "router-hosts config install-service",
+        "it needs a service manager; tests/system/node_user.rs runs it",
     ),
     ("router-hosts dns withdraw", CONNECTS),
-    (
-        "router-hosts dns park",
-        "it needs a killed node; tests/system/routes.rs runs it",
-    ),
     ("router-hosts cluster vote", NEEDS_TWO),
     ("router-hosts cluster vote add", NEEDS_TWO),
     ("router-hosts cluster vote allow", NEEDS_TWO),

@@ -8,17 +8,16 @@ pub(super) mod root_access;
 pub(super) mod terminal;
 pub(super) mod vip;
 
-use super::{backup, beside_job, join::host_name, offer, set_up};
+use super::{backup, join::host_name, offer, set_up};
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::args::own_node::dns::{Dns, ResolverName};
 use crate::args::own_node::{Existing, Init};
-use client::command::{ended, in_one_thread, log, output_without_settings};
 use client::flags::Global;
 use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
-use machine::resolver::{self, Connect, Kind};
+use machine::resolver::{Connect, Kind};
 use machine::setup::{self, Entries, Options, TakeOver};
-use machine::{job, sharing};
+use machine::sharing;
 use reports::existing::WithChanged;
 use reports::failure::Failure;
 use std::io::{IsTerminal as _, stdout};
@@ -220,26 +219,5 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             }
             output.report(&setup::withdraw(&Terminal(output)).await?)
         }),
-        // Each start of the node may run this, also while the job changes the resolver.
-        Dns::Prepare { install } => beside_job(global, async |output| {
-            output.report(&resolver::prepare(install, job::lasting_edits, &Terminal(output)).await?)
-        }),
-        Dns::Edits { wait } => {
-            log(global);
-            let output = output_without_settings(global);
-            let user = &Terminal(&output);
-            let result = if wait {
-                in_one_thread(job::serve(user))
-            } else {
-                in_one_thread(job::run(user))
-            };
-            ended(&output, result)
-        }
-        Dns::Park { config } => {
-            log(global);
-            let output = output_without_settings(global);
-            let parked = in_one_thread(resolver::park(&config));
-            ended(&output, parked.and_then(|parked| output.report(&parked)))
-        }
     }
 }

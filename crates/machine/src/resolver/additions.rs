@@ -1,4 +1,4 @@
-//! The places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, the lines for dnsmasq with
+//! The places to which `dns connect` adds: a marked block in `node.toml`, the lines for dnsmasq with
 //! its servers file, a file for Unbound with its include, and the machine's own line in /etc/hosts.
 //!
 //! The lines have a file of their own. For OpenWrt, Pi-hole and containers, which keep some or all among their other settings,
@@ -10,6 +10,7 @@ mod saved;
 mod withdrawn;
 mod writing;
 
+pub(super) use crate::system::files::HOSTS_FILE;
 pub(super) use saved::SavedAdditions;
 pub(super) use writing::Changed;
 
@@ -31,17 +32,12 @@ use reports::failure::Failure;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-pub(super) const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/resolver.conf";
-
 /// Not `router-hosts.conf`: users have installed the example under that name.
 pub(crate) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
 /// dnsmasq reads it without privileges, so it is not in /etc/router-hosts. It must not be read as a part of
 /// /etc/dnsmasq.d, and must exist at a boot, when OpenWrt mounts it into the jail of dnsmasq.
 pub(super) const SERVERS_FILE: &str = "/etc/dnsmasq.router-hosts";
-
-/// The hosts file for a dnsmasq with `no-hosts`. A service that may replace /etc/hosts may write it, too.
-pub(super) const HOSTS_FILE: &str = "/etc/hosts.router-hosts";
 
 /// The directory for `dhcp-hostsfile`, for the same reasons. OpenWrt drops that option unless the directory exists.
 pub(super) const RESERVATIONS: &str = "/etc/router-hosts-reservations";
@@ -110,7 +106,6 @@ pub(super) struct Additions {
     path: PathBuf,
     /// The whole configuration.
     config: String,
-    drop_in: Option<String>,
     dnsmasq: Option<String>,
     unbound: Option<String>,
     /// The node writes its content: this command only creates and removes the file.
@@ -138,7 +133,6 @@ impl Additions {
         let mut additions = Self {
             path: path.to_owned(),
             config,
-            drop_in: read(Path::new(DROP_IN))?,
             dnsmasq: read(Path::new(DNSMASQ_FILE))?,
             unbound: read(Path::new(unbound::FILE))?,
             servers: read(Path::new(SERVERS_FILE))?,
@@ -181,10 +175,6 @@ impl Additions {
             .into_iter()
             .filter(|hook| self.block_has(&hook_line(hook)))
             .collect()
-    }
-
-    pub(super) fn drop_in(&self) -> &str {
-        self.drop_in.as_deref().unwrap_or_default()
     }
 
     pub(super) fn unbound_text(&self) -> &str {
@@ -305,10 +295,6 @@ impl Additions {
             Step::ServersFile => _ = self.servers.get_or_insert_default(),
             Step::UnboundInclude { .. } => self.has_unbound_include = true,
             Step::Unbound { text, .. } => self.unbound.get_or_insert_with(head).push_str(text),
-            Step::Unit { lines, .. } => {
-                let text = self.drop_in.get_or_insert_with(|| head() + "[Service]\n");
-                lines.iter().for_each(|line| append(text, line));
-            }
 
             Step::Line { line, .. } | Step::MovedLine { line } => self.add_line(line, store),
             Step::PiHoleInclude { setting } => self.add_line(INCLUDE, *setting),
@@ -400,7 +386,6 @@ impl Additions {
             (DNSMASQ_FILE, self.dnsmasq.is_some()),
             (SERVERS_FILE, self.servers != servers),
             (unbound_file.as_str(), self.unbound.is_some()),
-            (DROP_IN, self.drop_in.is_some()),
         ] {
             if is_removed {
                 removed(path, "the file");

@@ -7,7 +7,7 @@ pub(super) mod upstream;
 
 pub(super) use access::Access;
 
-use super::additions::{Additions, DROP_IN, SERVERS_FILE, UsualFiles};
+use super::additions::{Additions, SERVERS_FILE, UsualFiles};
 use super::container::{Network, dnsmasq_version};
 use super::editors::pihole::lines::PiHoleLines;
 use super::find::Resolver;
@@ -17,7 +17,6 @@ use super::{Connect, DNS_PORT, Kind, leases, settings};
 use crate::system::files;
 use crate::system::files::published;
 use crate::system::{is_openwrt, own_node::OwnNode};
-use client::client_files::unusable;
 use dns::local_domain::Served;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
 use hosts::{Host, Hostname};
@@ -27,7 +26,6 @@ use reports::failure::Failure;
 use site::Site;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use upstream::Upstream;
 
@@ -70,12 +68,6 @@ pub(super) struct System {
     pub(super) is_openwrt: bool,
     /// Whether the node runs in its container image.
     pub(super) is_image: bool,
-    /// The user of the node, who owns its configuration.
-    pub(super) node_uid: u32,
-    /// The drop-in for signals that an earlier manual had users install.
-    pub(super) manual_drop_in: String,
-    /// The groups that may read the lease files.
-    pub(super) lease_groups: Vec<String>,
     /// The lease file of the resolver, if it has current names although DHCP is off.
     pub(super) leftover_leases: Option<PathBuf>,
     /// The beginning of /etc/hosts.
@@ -122,7 +114,7 @@ impl<'a> Facts<'a> {
 
         // In the settings of a container, each copy stands for the file of the node.
         let additions = Additions::read(&node.path)?;
-        let system = System::read(node, &resolver, &additions, wanted)?;
+        let system = System::read(node, &resolver, &additions, wanted);
         if let Some(delivery) = resolver.delivery(planned_files(node, &system)) {
             resolver.settings = settings::of_container(&delivery);
         }
@@ -254,24 +246,15 @@ impl System {
         resolver: &Resolver,
         additions: &Additions,
         wanted: &Connect,
-    ) -> Result<Self, Failure> {
-        let config = node
-            .path
-            .metadata()
-            .map_err(|cause| unusable(&node.path, &cause))?;
+    ) -> Self {
         let unbound = node
             .config
             .unbound
             .as_ref()
             .and_then(|_| Resolver::native(Kind::with_local_data()?)?.address());
-        Ok(Self {
+        Self {
             is_openwrt: is_openwrt(),
             is_image: is_image(),
-            node_uid: config.uid(),
-            manual_drop_in: settings::text(
-                &Path::new(DROP_IN).with_file_name("signal-resolver.conf"),
-            ),
-            lease_groups: leases::groups(&node.config),
             leftover_leases: leases::leftover_file(resolver, &node.config),
             hosts_text: settings::text(Path::new(SYSTEM_HOSTS)),
             can_edit_hosts: files::read(Path::new(SYSTEM_HOSTS)).is_ok(),
@@ -282,7 +265,7 @@ impl System {
                 .collect(),
             unbound_port: unbound.map(|address| address.port()),
             bind_errors: bind_errors(node, &wanted.listen),
-        })
+        }
     }
 }
 

@@ -19,7 +19,7 @@ use super::{Kind, not_found, settings};
 use crate::User;
 use crate::system::files::{read, unusable};
 use crate::system::own_node::{OwnNode, config_path};
-use crate::system::service::boot::has_generated_hosts;
+use crate::system::files::has_generated_hosts;
 use client::export::Names;
 use client::keeping::{self, DnsmasqLayout, OwnSettings};
 use dns::ShortNames;

@@ -1,17 +1,11 @@
-//! What a node needs for the names of DHCP devices: the table `[leases]`, and the groups that may read the lease files.
+//! What a node needs for the names of DHCP devices: the table `[leases]`.
 
-use super::additions::{Additions, in_block};
+use super::additions::in_block;
 use super::find::Resolver;
-use super::line_store::LineStore;
 use super::settings;
-use super::step::Step;
-use crate::system::own_node::config_path;
 use dnsmasq::{Scope, Settings};
-use hosts::{Hostname, sort};
+use hosts::Hostname;
 use node_config::config::{Config, usual_lease_files};
-use reports::failure::Failure;
-use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 use toml::Value;
@@ -99,68 +93,6 @@ fn has_name_at(text: &str, seconds: u64) -> bool {
 
 pub(crate) const DNSMASQ_LEASES: &str = "/var/lib/misc/dnsmasq.leases";
 const PIHOLE_LEASES: &str = "/etc/pihole/dhcp.leases";
-
-/// Lets the service of a new node read its lease files, before systemd starts it.
-pub(crate) fn permit_reading(config: &Config) -> Result<(), Failure> {
-    let needed = groups(config);
-    if config.leases.is_none() || needed.is_empty() {
-        return Ok(());
-    }
-    let before = Additions::read(&config_path())?;
-    let step = groups_step(&needed, &before);
-    before
-        .with(step.as_slice(), LineStore::File)
-        .replace(&before, &[])
-        .map(drop)
-}
-
-/// The groups that a service of systemd needs. It has no capabilities, so even as root it obeys the modes of files.
-pub(super) fn groups(config: &Config) -> Vec<String> {
-    let configured = config.leases.as_ref().map(|own| own.lease_files(false));
-    let files = configured.unwrap_or_else(|| usual_lease_files(false));
-    let paths = files.iter().flat_map(|file| file.ancestors().take(2));
-    let paths = paths.chain([Path::new(PIHOLE)]);
-    let ids = sort::set(paths.filter_map(needed_group));
-    let all = settings::text(Path::new("/etc/group"));
-    ids.into_iter().map(|id| group_name(&all, id)).collect()
-}
-
-/// The step for those of the `needed` groups that the drop-in lacks.
-pub(super) fn groups_step(needed: &[String], additions: &Additions) -> Option<Step> {
-    let line = |name: &str| format!("SupplementaryGroups={name}");
-    let mut names = needed.to_vec();
-    names.retain(|name| !additions.drop_in().lines().any(|other| other == line(name)));
-    (!names.is_empty()).then(|| Step::Unit {
-        lines: names.iter().map(|name| line(name)).collect(),
-        what: format!(
-            "the group {}, so the service reads the leases",
-            names.join(" and ")
-        ),
-    })
-}
-
-/// Each start of Pi-hole closes the files in this directory to other users: the leases, and the settings of its dnsmasq.
-const PIHOLE: &str = "/etc/pihole";
-
-/// The group of a file or directory that only its owner and this group may read, unless one of them is root.
-fn needed_group(path: &Path) -> Option<u32> {
-    let found = fs::metadata(path).ok()?;
-    let access = if found.is_dir() { 0o1 } else { 0o4 };
-    let is_for_group = found.mode() & access == 0 && found.mode() & (access << 3) != 0;
-    let is_for_group = is_for_group || path == Path::new(PIHOLE);
-    (is_for_group && found.uid() != 0 && found.gid() != 0).then(|| found.gid())
-}
-
-/// The name of a group in a text in the format of group(5), or else its number.
-fn group_name(groups: &str, id: u32) -> String {
-    let id = id.to_string();
-    let line = groups
-        .lines()
-        .find(|line| line.split(':').nth(2) == Some(id.as_str()));
-    line.and_then(|line| line.split(':').next())
-        .unwrap_or(&id)
-        .to_owned()
-}
 
 #[cfg(test)]
 mod tests {

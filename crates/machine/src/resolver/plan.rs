@@ -20,7 +20,6 @@ use super::find::Resolver;
 use super::line_store::LineStore;
 use super::report::{Connection, ConnectionState};
 use super::step::Step;
-use crate::system::Service;
 use ::dnsmasq::Settings;
 use dns::Zone;
 use hosts::Hostname;
@@ -256,22 +255,6 @@ impl Planner<'_> {
         self.note(format!(
             "Write `{key} = {value}` into your table [{table}] in {path}, and restart the node."
         ));
-    }
-
-    /// The step for those of these lines that the drop-in of a systemd service lacks.
-    pub(super) fn unit_lines(&mut self, mut lines: Vec<String>, what: impl Into<String>) {
-        let present = self.facts.additions.drop_in();
-        lines.retain(|line| !present.lines().any(|other| other == line));
-        if self.has_systemd() && !lines.is_empty() {
-            self.step(Step::Unit {
-                lines,
-                what: what.into(),
-            });
-        }
-    }
-
-    fn has_systemd(&self) -> bool {
-        self.facts.node.service == Some(Service::Systemd)
     }
 
     /// Notes that a step keeps `domain` from the upstream servers. Returns false if that step must not be taken.

@@ -1,6 +1,6 @@
 //! The steps of a plan, and their lines in the report.
 
-use super::additions::{DROP_IN, SERVERS_FILE};
+use super::additions::SERVERS_FILE;
 use super::editors::{pihole::file::INCLUDE, unbound::conf as unbound};
 use super::line_store::LineStore;
 use super::report::ConnectionStep;
@@ -33,8 +33,6 @@ pub(super) enum Step {
     UnboundInclude { file: String, line: String },
     /// The constant line in `misc.dnsmasq_lines`, which is the store `setting`.
     PiHoleInclude { setting: LineStore },
-    /// Settings of the service.
-    Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
     Line { line: String, why: &'static str },
     /// Takes a line of an earlier run out of a store.
@@ -90,7 +88,6 @@ impl Step {
                 store.place().into(),
                 format!("{line}, instead of a line in misc.dnsmasq_lines"),
             ),
-            Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
             Self::Line { line, why } => (store.place().into(), format!("{line}, {why}")),
             Self::OwnAddress { name, address } => (
                 SYSTEM_HOSTS.into(),

@@ -37,12 +37,12 @@ pub(super) fn consequence_of_connecting(setup: &Options) -> Option<String> {
     }
     match Resolver::find(None)?.kind {
         Kind::AdGuard | Kind::Other => None,
-        kind => Some(consequence(kind, Edits::Allow)),
+        kind => Some(consequence(kind)),
     }
 }
 
-fn consequence(kind: Kind, edits: Edits) -> String {
-    let following = following::consequence(kind, edits);
+fn consequence(kind: Kind) -> String {
+    let following = following::consequence(kind, Edits::Allow);
     match sharing::consequence(kind) {
         Some(sharing) => format!("{sharing}\n{following}"),
         None => following,
@@ -122,7 +122,7 @@ pub(super) async fn take(
         let has_front = adguard::front::unshared_url().await?.is_some();
         if connected == Connected::Now || has_front {
             let kind = Kind::of(Resolver::find(None).as_ref());
-            let mut lines = vec![consequence(kind, source.offered_edits())];
+            let mut lines = vec![consequence(kind)];
             if has_front {
                 lines.extend(sharing::consequence(Kind::AdGuard).map(str::to_owned));
             }

@@ -17,7 +17,7 @@ use crate::resolver::withdraw::{
     withdraw_reservations,
 };
 use crate::system::node_client::client_of_node;
-use crate::system::{Service, flash_copy, require_root};
+use crate::system::{Service, flash_copy, require_root, vote_folders};
 use crate::{User, resolver, sharing, vip};
 use client::Client;
 use client::client_files::{ClientFiles, absolute, set_aside, unusable};
@@ -263,6 +263,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     }
     if directory == system_directory() {
         added::discard()?;
+        vote_folders::clear()?;
         crate::job::discard_journals()?;
     }
     // The configuration may have settings of the user.
@@ -534,7 +535,7 @@ pub(super) async fn withdraw_names(
     }
     // A link or a mount point stays, as an empty file.
     let is_empty = fs::symlink_metadata(&file).is_ok_and(|found| found.len() == 0);
-    if (config.hosts_mode == Mode::Whole || file.starts_with(&config.data_dir))
+    if (config.hosts_mode == Mode::Whole)
         && is_empty
         && let Err(cause) = fs::remove_file(&file)
     {

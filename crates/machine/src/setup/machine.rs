@@ -4,17 +4,21 @@ use super::Options;
 use crate::resolver::find::Resolver;
 use crate::resolver::leases::first_table;
 use crate::resolver::openwrt::{self, Dnsmasq};
-use crate::system::{Service, is_openwrt, require_linux};
-use client::client_files::{ClientFiles, absolute};
+use crate::system::node_user::NodeUser;
+use crate::system::{Service, is_openwrt, readers, require_linux, vote_folders};
+use client::client_files::{ClientFiles, absolute, unusable};
 use client::settings::SYSTEM_DIRECTORY;
 use hosts::error_chain::with_causes;
 use membership::join::is_administrator;
 use membership::setup::{NewNode, SetupError, SetupOptions};
 use node_config::config::Config;
+use node_config::data_dir::ticket_directory;
 use node_config::image::{IMAGE_DIRECTORY, is_image};
 use node_config::node_flags::NodeFlags;
 use reports::failure::{Failure, chain, reasons};
+use std::fs::DirBuilder;
 use std::net::SocketAddr;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use vip::Vip;
 
@@ -24,6 +28,8 @@ pub(super) struct Machine {
     pub(super) config: PathBuf,
     /// The files of the client for root, or for the user of the node.
     pub(super) client: ClientFiles,
+    /// False in a node that may not write these files. Root then gets its certificate by itself.
+    pub(super) writes_client: bool,
     /// `None`: the user starts the node.
     pub(super) service: Option<Service>,
     /// Whether the files are in the directories of the system.
@@ -73,6 +79,7 @@ impl Machine {
         Ok(Self {
             config: directory.join("node.toml"),
             client: ClientFiles::new(directory),
+            writes_client: true,
             service,
             is_system: setup.dir.is_none(),
             data_dir: Path::new(data_dir),
@@ -105,8 +112,7 @@ impl Machine {
     /// Checks that this machine can become a node at `address`.
     ///
     /// # Errors
-    /// It is one already, others cannot connect to the address, the service could not write the hosts file, or a client
-    /// has joined with the same directory.
+    /// It is one already, others cannot connect to the address, or a client has joined with the same directory.
     pub(super) fn plan(
         &self,
         setup: &Options,
@@ -173,10 +179,38 @@ impl Machine {
                 hosts.display()
             )));
         }
-        if let Some(service) = self.service {
-            service.check(new.config())?;
-        }
         Ok(new)
+    }
+
+    /// Creates the directories of a node that is about to get its files. With a service, they belong to the node from the start.
+    pub(super) fn create_directories(&self, config: &Config, setup: &Options) -> Result<(), Failure> {
+        readers::create_directory(&self.config, &config.hosts_path)?;
+        self.give_files(config)?;
+        if let Some(folder) = &setup.vote
+            && self.is_system
+        {
+            vote_folders::add(&absolute(folder)?)?;
+        }
+        Ok(())
+    }
+
+    /// Creates the directory for the ticket of a node in memory.
+    pub(super) fn create_ticket(&self, config: &Config) -> Result<(), Failure> {
+        let ticket = ticket_directory(&self.config);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&ticket);
+        created.map_err(|cause| unusable(&ticket, &cause))?;
+        self.give_files(config)
+    }
+
+    fn give_files(&self, config: &Config) -> Result<(), Failure> {
+        let Some(service) = self.service else {
+            return Ok(());
+        };
+        let Some(user) = NodeUser::provide(service)? else {
+            return Ok(());
+        };
+        user.check_files(config)?;
+        user.give_files(config)
     }
 
     /// Whether this is an OpenWrt system that is meant to have no resolver, so that `--connect` has nothing to do.

@@ -6,22 +6,25 @@ use super::start::{Origin, Started, start};
 use super::take_over::Choice;
 use super::{Options, blank, own_address, removed};
 use crate::User;
-use crate::system::{flash_copy, readers};
-use client::client_files::{ClientFiles, unusable};
-use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
+use crate::system::flash_copy;
+use crate::system::own_cluster::{greet_again, rejoin_target};
+use client::client_files::unusable;
+use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, enrol, greet};
 use client::joined::Restored;
 use hosts::{Role, Sha256};
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{OwnKey, write_private};
 use identity::join_token::{JoinToken, SECRET_BYTES};
-use identity::pem_files::{read_certificates, read_key};
+use identity::pem_files::read_certificates;
 use identity::uri_name::ClusterId;
 use identity::x509::Certificate;
 use membership::join::{AuthorityKeys, certified_names};
 use membership::setup::{NewNode, ticket};
 use node_config::Environment;
 use node_config::config::{Config, ConfigError, InitialMember, MemberFile, Stage};
+use node_config::owner::AsOwner;
 use reports::failure::{Exit, Failure, chain, reasons};
+use rustix::fs::{Access, access};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -35,7 +38,7 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure>
     let port = OpenPort::new(&Environment::real(), &new.config().listen).await?;
     port.close().await;
     let setup = &blank::prepare(&machine, setup, user).await?;
-    readers::create_directory(&machine.config, &new.config().hosts_path)?;
+    machine.create_directories(new.config(), setup)?;
     let key = machine.client.key()?;
     let founded = new.found(&key, &SystemClock).map_err(refused)?;
     let address = new.config().peer_address().to_owned();
@@ -64,13 +67,14 @@ pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Resul
     let enrolled = async {
         let address = own_address::find(setup.address.as_ref(), Some(greeted.own_address))?;
         let new = machine.plan(setup, &address, setup.witness)?;
-        readers::create_directory(&machine.config, &new.config().hosts_path)?;
+        machine.create_directories(new.config(), setup)?;
         enrol_here(&machine, new, &target, greeted, user).await
     };
     let (config, taken) = removed::settle(earlier, enrolled.await)?;
     let choice = Choice::after_join(&machine, &config, setup, user).await;
     let mut config = choice.set_site(&machine, config, setup, user).await?;
     if setup.in_memory || config.has_ticket {
+        machine.create_ticket(&config)?;
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
@@ -94,6 +98,8 @@ pub async fn return_to(path: &Path, user: &impl User) -> Result<(), Failure> {
     };
     let mut machine = Machine::of(&setup)?;
     path.clone_into(&mut machine.config);
+    let directory = client::atomic_file::directory(path);
+    machine.writes_client = access(directory, Access::WRITE_OK).is_ok();
     let config = Config::load(path).map_err(refused)?;
     let target = rejoin_target(&config)?;
     let (config, _) = join_again(&machine, config, target, user).await?;
@@ -105,6 +111,7 @@ pub async fn return_to(path: &Path, user: &impl User) -> Result<(), Failure> {
 pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     let machine = Machine::of(setup)?;
     let config = Config::load(&machine.config).map_err(cannot_rejoin)?;
+    machine.create_directories(&config, setup)?;
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
@@ -176,26 +183,6 @@ pub async fn renew_ended(path: &Path) -> Result<(), Failure> {
     renew(&config, target).await
 }
 
-/// Gets a new key and certificate for root on the node with the configuration at `path`.
-pub(crate) async fn certify_root(path: &Path, files: &ClientFiles) -> Result<(), Failure> {
-    let config = Config::load(path).map_err(refused)?;
-    if config.stage.is_none() {
-        return Err(Failure::usage(
-            "a node that was set up manually has no client",
-        ));
-    }
-    let mut target = rejoin_target(&config)?;
-    target.addresses.insert(0, config.peer_address().to_owned());
-    let greeted = greet_again(&mut target, &config.tls.cert, [config.tls.key.as_path(); 2]).await?;
-    let key = OwnKey::generate().map_err(|cause| Failure::of(reasons::RANDOM, chain(&cause)))?;
-    let issued = join::certify_root(&greeted, &key).await?;
-    files.replace_key(&key)?;
-    files.write(target.addresses, &issued.certificate, &issued.authorities)?;
-    // The other nodes accept the key a moment after the leader.
-    tokio::time::sleep(std::time::Duration::from_millis(300)).await;
-    Ok(())
-}
-
 /// Renews the certificate of the node of `config`, which may have ended. If no other node answers, this node signs
 /// the certificate itself: it may be the only node, or all certificates may have ended.
 async fn renew(config: &Config, mut target: JoinTarget) -> Result<(), Failure> {
@@ -206,6 +193,12 @@ async fn renew(config: &Config, mut target: JoinTarget) -> Result<(), Failure> {
         Ok(greeted) => join::renew(&greeted, &key).await?,
         Err(failure) => sign_again(config)?.ok_or(failure)?,
     };
+    // An external certificate is not in the node's directory.
+    let is_own = tls.cert.starts_with(&config.data_dir);
+    let _owner = is_own
+        .then(|| AsOwner::of(&config.data_dir))
+        .transpose()
+        .map_err(|cause| unusable(&tls.cert, &cause))?;
     let written = write_private(&tls.cert, &renewed);
     written.map_err(|cause| unusable(&tls.cert, &cause))
 }
@@ -247,61 +240,11 @@ async fn join_again(
     enrol_here(machine, new, &target, greeted, user).await
 }
 
-/// How a node finds the others of its cluster.
-fn rejoin_target(config: &Config) -> Result<JoinTarget, Failure> {
-    let tls = &config.tls;
-    let read = |path: &Path| read_certificates(path).map_err(|error| unusable(path, &error));
-    let mut authorities = read(&tls.ca)?;
-    // `more_cas` also has replaced authorities. A node that has joined has all current ones in its CA file.
-    let more = tls.more_cas.iter().filter(|_| config.stage.is_none());
-    for path in more.filter(|path| path.exists()) {
-        authorities.extend(read(path)?);
-    }
-    let formed = config.formed_cluster().map_err(refused)?;
-    let mut members = config.initial.clone();
-    if let Some(formed) = formed {
-        authorities.extend(formed.authorities);
-        members.extend(formed.members);
-    }
-    let others = members.iter();
-    let others = others.filter(|member| member.id != config.id);
-    Ok(JoinTarget {
-        addresses: others.map(|member| member.address.clone()).collect(),
-        cluster: Known::Authorities(authorities),
-        own: None,
-        secret: [0; SECRET_BYTES],
-    })
-}
-
 /// Whether the certificate in this file has ended, by the clock of this machine.
 pub(crate) fn has_ended(path: &Path) -> bool {
     let own = read_certificates(path).ok();
     let own = own.and_then(|chain| Certificate::parse(chain.first()?).ok());
     own.is_some_and(|own| own.not_after < SystemClock.now())
-}
-
-/// Finds the cluster with a certificate and the first of `keys` that fits, else without. An interrupted attempt may
-/// have replaced the certificate, or had the old one revoked.
-async fn greet_again(
-    target: &mut JoinTarget,
-    certificate: &Path,
-    keys: [&Path; 2],
-) -> Result<Greeted, Failure> {
-    let mut refusal = None;
-    for key in keys {
-        let (Ok(chain), Ok(key)) = (read_certificates(certificate), read_key(key)) else {
-            continue;
-        };
-        target.own = Some((chain, key));
-        match greet(target).await {
-            Ok(greeted) => return Ok(greeted),
-            Err(failure) => refusal = refusal.or(Some(failure)),
-        }
-    }
-    target.own = None;
-    greet(target)
-        .await
-        .map_err(|failure| refusal.unwrap_or(failure))
 }
 
 /// Has the cluster admit this machine as a node, and writes its files. Returns the configuration of the node, and the name
@@ -313,7 +256,12 @@ async fn enrol_here(
     greeted: Greeted,
     user: &impl User,
 ) -> Result<(Config, Option<String>), Failure> {
-    let (key, administrator) = (new.key().map_err(refused)?, machine.client.key()?);
+    let key = new.key().map_err(refused)?;
+    let administrator = if machine.writes_client {
+        machine.client.key()?
+    } else {
+        OwnKey::generate().map_err(|cause| Failure::of(reasons::RANDOM, chain(&cause)))?
+    };
     let (environment, config) = (Environment::real(), new.config());
     // The cluster tries the address before it admits the node.
     let port = OpenPort::new(&environment, &config.listen).await?;
@@ -339,7 +287,9 @@ async fn enrol_here(
     let others = member.members.iter().filter(|one| one.id != member.id);
     let nodes = own.chain(others).map(|one| one.address.clone());
     let certificate = &enrolled.administrator_certificate;
-    write_client(machine, nodes, certificate, authorities, user)?;
+    if machine.writes_client {
+        write_client(machine, nodes, certificate, authorities, user)?;
+    }
     let wanted = new.config().name.clone();
     let config = new.finish(&member).map_err(refused)?;
     let taken = is_taken(&wanted, &config.name).then_some(wanted);
@@ -415,9 +365,6 @@ pub(super) async fn start_first(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use identity::pem_files::to_pem;
-    use node_config::config::FormedCluster;
-    use rustls_pki_types::CertificateDer;
 
     #[test]
     fn a_machine_whose_name_was_taken_is_told() {
@@ -430,44 +377,5 @@ mod tests {
         ] {
             assert_eq!(is_taken(wanted, name), expected, "{wanted} {name}");
         }
-    }
-
-    #[test]
-    fn a_node_finds_those_that_have_joined_its_cluster_without_its_data() {
-        let dir = tempfile::tempdir().unwrap();
-        let [by_hand, issuing] = [1, 2].map(|der| CertificateDer::from(vec![der]));
-        fs::write(dir.path().join("ca.pem"), to_pem([&by_hand])).unwrap();
-        let text = r#"
-            [node]
-            name = "attic"
-            data_dir = "data"
-            [hosts]
-            path = "hosts"
-            [cluster]
-            id = "01JD8Q0000000000000000000A"
-            initial = [{ id = 1, name = "attic", address = "attic:50051" }]
-            [tls]
-            cert = "cert.pem"
-            key = "key.pem"
-            ca = "ca.pem"
-        "#;
-        let config = Config::parse(text, &dir.path().join("node.toml"), |_| None).unwrap();
-        let member = |id, name: &str| InitialMember {
-            id,
-            name: name.to_owned(),
-            address: format!("{name}:50051"),
-        };
-        let formed = FormedCluster {
-            members: vec![member(1, "attic"), member(41, "cellar")],
-            authorities: vec![by_hand, issuing.clone()],
-        };
-        let record = config.record.as_ref().unwrap();
-        formed.write(record, config.cluster).unwrap();
-        let target = rejoin_target(&config).unwrap();
-        assert_eq!(target.addresses, ["cellar:50051"]);
-        let Known::Authorities(known) = target.cluster else {
-            panic!("a node has no invitation");
-        };
-        assert!(known.contains(&issuing));
     }
 }

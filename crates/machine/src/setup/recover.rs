@@ -5,18 +5,19 @@ mod report;
 use super::machine::{Machine, refused};
 use super::{Options, running};
 use crate::User;
-use crate::system::{Service, with_node_error};
-use client::client_files::unusable;
+use crate::system::{Service, vote_folders, with_node_error};
 use client::signals::Interrupt;
 use hosts::Revision;
 use hosts::error_chain::with_causes;
 use membership::recovery::recover::{Loss, RecoverError, Refusal, Survivor};
 use node_config::Environment;
 use node_config::config::Config;
-use node_config::data_dir::{is_in_use, return_to_owner};
+use node_config::data_dir::is_in_use;
 use report::Recovered;
 use reports::failure::{Failure, chain, reasons};
 use reports::status::{Role, Status, Verdict};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep};
@@ -46,7 +47,12 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
              with `router-hosts init --restore FILE`",
         ));
     }
-    let config = Config::load(&machine.config).map_err(refused)?;
+    let mut config = Config::load(&machine.config).map_err(refused)?;
+    // Root deletes a file in that folder, and the node has written its path.
+    if machine.is_system && is_of_other_user(&config.data_dir) {
+        let allowed = vote_folders::read()?;
+        config.vote_folder.take_if(|folder| !allowed.contains(folder));
+    }
     let service = machine.service.filter(|service| service.is_installed());
     let was_running = is_running(&config)?;
     // A cluster that works is not disturbed. The full check follows after the stop.
@@ -99,11 +105,8 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
         Err(failure) => Err(failure),
     };
     drop(interrupt);
-    let returned = return_to_owner(&config.data_dir);
     let to_start = if result.is_ok() { service } else { stopped };
-    let started = returned
-        .map_err(|cause| unusable(&config.data_dir, &cause))
-        .and_then(|()| to_start.map_or(Ok(()), Service::restart));
+    let started = to_start.map_or(Ok(()), Service::restart);
     if let (Err(_), Err(failure)) = (&result, &started) {
         user.warn(&failure.message);
     }
@@ -124,6 +127,11 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
         user.warn(&problem);
     }
     started
+}
+
+fn is_of_other_user(directory: &Path) -> bool {
+    let own = rustix::process::geteuid().as_raw();
+    directory.metadata().is_ok_and(|found| found.uid() != own)
 }
 
 /// The loss by the status of the running node; `None` if the status shows no silent node.

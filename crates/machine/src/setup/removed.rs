@@ -6,14 +6,13 @@ use super::leave::{confirm, wait_for_end};
 use super::machine::{Machine, refused};
 use super::{Options, running::STOP_TIME};
 use crate::{User, system::Service};
-use client::client_files::unusable;
 use client::join::{Greeted, JoinTarget, check_node, is_revoked};
 use client::output::shell_word;
 use identity::join_token::JoinToken;
 use identity::pem_files::{read_certificates, read_key};
 use membership::setup::LeavingNode;
 use node_config::config::MemberFile;
-use node_config::data_dir::{SAVED_BASE, return_to_owner, saved_beside};
+use node_config::data_dir::{SAVED_BASE, saved_beside};
 use proto::join::CheckNodeRequest;
 use reports::failure::{Failure, reasons};
 use std::net::{SocketAddr, UdpSocket};
@@ -183,10 +182,8 @@ pub(super) fn settle<T>(
 }
 
 impl Earlier {
-    /// Gives the files back to the user of the node, and starts a service that was stopped.
+    /// Starts a service that was stopped.
     fn resume(&self) -> Result<(), Failure> {
-        let data_dir = &self.node.config.data_dir;
-        return_to_owner(data_dir).map_err(|cause| unusable(data_dir, &cause))?;
         self.stopped.map_or(Ok(()), Service::restart)
     }
 }

@@ -6,7 +6,7 @@ use super::machine::{Machine, refused};
 use super::new_node::{start_first, write_client};
 use super::take_over::{Choice, Remembered};
 use super::{Options, Started, blank, open_port::OpenPort, own_address};
-use crate::{User, system::readers};
+use crate::User;
 use client::joined::Restored;
 use hosts::trust::{KeyName, Proof};
 use hosts::{FormatLevel, Projection, Role};
@@ -111,7 +111,7 @@ async fn restore_on(
         user.warn(&warning);
     }
 
-    readers::create_directory(&machine.config, &restore.config().hosts_path)?;
+    machine.create_directories(restore.config(), setup)?;
     let restored = Restored {
         revision: restore.revision().get(),
         backup_revision,

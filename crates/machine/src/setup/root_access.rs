@@ -5,9 +5,10 @@
 //! revocation. If no admin has used the cluster for longer, none could invite another one. But root on a node that votes
 //! has the key of the cluster's authority. If the certificate is lost or refused, the leader issues another one to the node.
 
-use super::new_node::{self, has_ended};
+use super::new_node::has_ended;
 use super::own_node::config_path;
 use crate::system::node_client::node_beside;
+use crate::system::own_cluster::{certify_root, has_returned};
 use client::client_files::ClientFiles;
 use client::command::in_one_thread;
 use client::settings::Settings;
@@ -23,9 +24,11 @@ use reports::failure::chain;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 
-/// Whether these settings are those of root on a node, and one of its files is missing.
+/// Whether these settings are those of root on a node, and one of its files is missing, or is for an earlier id of the node.
 pub fn is_incomplete(settings: &Settings) -> bool {
-    files_of_root(settings).is_some_and(|(_, it)| !(it.are_complete() && it.config().exists()))
+    files_of_root(settings).is_some_and(|(node, files)| {
+        !(files.are_complete() && files.config().exists()) || has_returned(&node, &files)
+    })
 }
 
 /// The configuration of this user's node and the files of root on it, unless the settings are those of another client.
@@ -43,7 +46,7 @@ fn files_of_root(settings: &Settings) -> Option<(PathBuf, ClientFiles)> {
 /// the command reports what is missing or refused.
 pub fn restore(settings: &Settings) -> bool {
     files_of_root(settings).is_some_and(|(node, files)| {
-        in_one_thread(new_node::certify_root(&node, &files))
+        in_one_thread(certify_root(&node, &files))
             .map_err(|it| tracing::info!(error = it.message, "cannot get a certificate for root"))
             .is_ok()
     })

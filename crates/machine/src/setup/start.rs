@@ -14,10 +14,10 @@ use super::{Options, dns_steps, entries, running, virtual_ip};
 use crate::User;
 use crate::following::{self, Edits, has_entries_here};
 use crate::resolver::offer::Offered;
-use crate::resolver::{comparison, leases::permit_reading, pinning};
+use crate::resolver::{comparison, pinning};
 use crate::system::ports::is_open;
 use crate::system::service::last_error::check_start;
-use crate::system::{Service, own_node::config_path, readers};
+use crate::system::{own_node::config_path, readers};
 use client::client_files::ClientFiles;
 use client::doctor;
 use client::joined::{Joined, Restored, nodes_usual};
@@ -57,11 +57,8 @@ pub(super) async fn start(
     origin: Origin,
     user: &impl User,
 ) -> Result<Started, Failure> {
-    if machine.service == Some(Service::Systemd) {
-        permit_reading(config)?;
-    }
     if let Some(service) = machine.service {
-        service.start(config)?;
+        service.start()?;
         check_start(async || is_open(&config.listen).await).await?;
     }
     Box::pin(finish(machine, setup, config, origin, user)).await

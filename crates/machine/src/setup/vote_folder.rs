@@ -1,11 +1,8 @@
-//! `cluster vote allow`: opens the sandbox of the node's service for the folder of the third vote.
+//! `cluster vote allow`: lets the root service work in the folder of the third vote.
 
 use super::machine::refused;
-use crate::system::Service;
-use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
-use crate::system::ports::is_open;
-use crate::system::service::{can_write_in, permit_vote_folders, vote_folder_drop_in};
+use crate::system::vote_folders;
 use membership::setup::vote_folder;
 use reports::failure::Failure;
 use reports::{Csv, Page, Report, escape_controls};
@@ -16,46 +13,21 @@ use std::path::Path;
 #[derive(Serialize, Debug)]
 pub struct VoteAllowed {
     folder: String,
-    /// Only the service of systemd has a sandbox.
-    #[serde(skip)]
-    has_sandbox: bool,
+    /// Always false; scripts read the key.
     restarted: bool,
 }
 
-/// Tests `folder`, permits it for the service of this machine, and restarts that unless it can write there already.
-/// The present folder stays permitted: the node uses it until `cluster vote add` has succeeded.
+/// Tests `folder`, and allows it. The present folder stays allowed: the node uses it until `cluster vote add` has succeeded.
 ///
 /// # Errors
-/// The folder is unsuitable, or the service does not start with it. Nothing is changed then.
-pub async fn allow_vote_folder(folder: &Path) -> Result<VoteAllowed, Failure> {
-    let OwnNode {
-        path,
-        config,
-        service,
-    } = OwnNode::find()?;
+/// The folder is unsuitable. Nothing is changed then.
+pub fn allow_vote_folder(folder: &Path) -> Result<VoteAllowed, Failure> {
+    let config = OwnNode::find()?.config;
     let folder = vote_folder::check(folder, &config).map_err(refused)?;
-    let service = service.filter(|it| *it == Service::Systemd);
-    let mut restarted = false;
-    if let Some(service) = service {
-        let folders = config.vote_folder.as_deref().into_iter().chain([&*folder]);
-        let folders = Vec::from_iter(folders);
-        restarted = !is_open(&config.listen).await || !can_write_in(&folder);
-        if restarted {
-            let (drop_in, text) = vote_folder_drop_in(&folders);
-            let node = NodeService {
-                config: path,
-                service: Some(service),
-            };
-            node_change::apply(&node, &[(&drop_in, Some(&text))]).await?;
-        } else {
-            permit_vote_folders(&folders)?;
-            service.reload()?;
-        }
-    }
+    vote_folders::add(&folder)?;
     Ok(VoteAllowed {
         folder: folder.display().to_string(),
-        has_sandbox: service.is_some(),
-        restarted,
+        restarted: false,
     })
 }
 
@@ -63,13 +35,6 @@ impl Report for VoteAllowed {
     const CSV: Csv = Csv::Keys(&["folder", "restarted"]);
 
     fn table(&self, _: Page) -> String {
-        let folder = &self.folder;
-        escape_controls(&if self.restarted {
-            format!("The node has restarted, and may write in {folder}.\n")
-        } else if self.has_sandbox {
-            format!("The node may write in {folder}, and needs no restart.\n")
-        } else {
-            format!("No unit of systemd runs the node, so {folder} needs no permission.\n")
-        })
+        escape_controls(&format!("The node may use {}.\n", self.folder))
     }
 }

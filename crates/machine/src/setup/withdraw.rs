@@ -15,8 +15,10 @@ use client::settings::SYSTEM_DIRECTORY;
 use hosts::Projection;
 use membership::setup::LeavingNode;
 use node_config::image::system_directory;
+use node_config::owner::AsOwner;
 use reports::failure::Failure;
 use resolving::following::StoredReading;
+use std::io;
 use std::path::Path;
 use std::time::Duration;
 
@@ -69,10 +71,7 @@ async fn keep_and_disconnect(
     }
     let saved = names::save_stored(keeper, hosts, node, user).await?;
     added::begin()?;
-    let reading = StoredReading::of(&OwnNode::find()?.config);
-    reading
-        .set_aside()
-        .map_err(|cause| unusable(&reading.path, cause))?;
+    move_reading(StoredReading::set_aside)?;
     saved.hand_over().await?;
     SavedNames::warn_of_generated_hosts(user)?;
 
@@ -110,9 +109,14 @@ async fn take_back(user: &impl User) -> Result<(), Failure> {
             files.join(" and ")
         ));
     }
-    let reading = StoredReading::of(&OwnNode::find()?.config);
-    reading
-        .restore()
-        .map_err(|cause| unusable(&reading.path, cause))?;
+    move_reading(StoredReading::restore)?;
     added::discard()
+}
+
+fn move_reading(rename: fn(&StoredReading) -> io::Result<()>) -> Result<(), Failure> {
+    let config = OwnNode::find()?.config;
+    let reading = StoredReading::of(&config);
+    AsOwner::of(&config.data_dir)
+        .and_then(|_owner| rename(&reading))
+        .map_err(|cause| unusable(&reading.path, cause))
 }

@@ -1,9 +1,7 @@
 //! The table in node.toml that switches a list on: its text, its further files, and its words for the user.
 
 use super::InstalledNode;
-use crate::system::Service;
 use crate::system::node_change::without_table;
-use crate::system::service::may_write;
 use crate::toml_text::quoted;
 use node_config::config::SharedRewrites;
 use node_config::data_dir::SHARED_LIST;
@@ -18,11 +16,9 @@ pub(crate) enum Table {
     Rewrites(SharedRewrites),
 }
 
-/// What a node needs in its files to share a list.
+/// What a node needs in its configuration to share a list.
 pub(crate) struct Settings {
     pub(super) table: String,
-    /// The permissions, for systemd.
-    pub(super) drop_in: Option<String>,
 }
 
 impl Settings {
@@ -30,7 +26,6 @@ impl Settings {
     pub(crate) fn of_pihole(directory: &Path) -> Self {
         Self {
             table: format!("{PIHOLE}\npihole = {}\n", quoted(directory.display())),
-            drop_in: Some(format!("{PERMISSIONS}{}", may_write(directory))),
         }
     }
 
@@ -48,7 +43,6 @@ impl Settings {
         }
         Self {
             table: text,
-            drop_in: None,
         }
     }
 }
@@ -85,13 +79,6 @@ impl Table {
             rest.pop();
         }
         rest
-    }
-
-    /// The file with its permissions, if it needs one.
-    pub(super) fn drop_in(&self, node: &InstalledNode) -> Option<&'static Path> {
-        let is_needed =
-            matches!(self, Self::PiHole) && node.files.service == Some(Service::Systemd);
-        is_needed.then(|| Path::new(DROP_IN))
     }
 
     /// The file in which the node keeps the state of the merge.
@@ -185,14 +172,3 @@ fn url_line(table: &SharedRewrites) -> String {
 
 const PIHOLE: &str = "[shared_list]";
 const REWRITES: &str = "[[shared_rewrites]]";
-const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/shared-list.conf";
-
-/// The directory belongs to Pi-hole's user, as must each new pihole.toml. The image has these capabilities for its commands.
-const PERMISSIONS: &str = "\
-# `router-hosts dns follow --off` removes this file.
-[Service]
-PrivateUsers=no
-CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE
-AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE
-SystemCallFilter=@chown
-";

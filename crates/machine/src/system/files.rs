@@ -1,8 +1,10 @@
 //! Reads and replaces the files that commands change.
 
 use crate::system::remove_file;
+use dnsmasq::SYSTEM_HOSTS;
 use hosts::HostFields;
 use hosts_formats::{block, hosts_file, render};
+use publish::resolver_settings::{self, is_generated_hosts};
 use publish::{Files as _, Overwrite, RealFiles};
 use reports::failure::{Failure, reasons};
 use std::fmt::Display;
@@ -10,6 +12,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fs, io::ErrorKind};
+
+/// The hosts file of a node whose resolver must not get its names from /etc/hosts.
+pub(crate) const HOSTS_FILE: &str = "/etc/hosts.router-hosts";
 
 pub(crate) fn read(path: &Path) -> Result<Option<String>, Failure> {
     match fs::read_to_string(path) {
@@ -46,6 +51,11 @@ pub(crate) fn changed_at(path: &Path) -> Option<SystemTime> {
 pub(crate) fn unusable(path: &Path, cause: impl Display) -> Failure {
     let message = format!("cannot change {}: {cause}", path.display());
     Failure::of(reasons::RESOLVER_SETUP, message)
+}
+
+/// Whether /etc/hosts is written by cloud-init at each boot.
+pub(crate) fn has_generated_hosts() -> bool {
+    is_generated_hosts(&resolver_settings::text(Path::new(SYSTEM_HOSTS)))
 }
 
 /// The hosts that the node has written into its file.

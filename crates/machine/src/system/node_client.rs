@@ -1,5 +1,6 @@
 //! The client with which commands on a node's machine call the cluster.
 
+use super::own_cluster::follow_returned_node;
 use client::Client;
 use client::client_files::ClientFiles;
 use client::settings::Settings;
@@ -19,6 +20,7 @@ pub(crate) async fn client_of_node(
     files: &ClientFiles,
     timeout: Option<Duration>,
 ) -> Result<Client, Failure> {
+    follow_returned_node().await;
     let settings = files.settings(Vec::new())?;
     let mut client = Client::new(&settings, timeout)?;
     add_members(&settings, &mut client);

@@ -18,15 +18,23 @@ pub fn log_streams() -> Streams {
     }
 }
 
-/// Replaces this process with a command that deletes the service until its next start. Does nothing if procd has not
+/// Keeps this process and its children from gaining privileges, if procd has started it. procd applies its own `no_new_privs`
+/// only in a jail.
+pub fn forbid_new_privileges() -> io::Result<()> {
+    #[cfg(target_os = "linux")]
+    if env::var_os(SERVICE).is_some() {
+        rustix::thread::set_no_new_privs(true)?;
+    }
+    Ok(())
+}
+
+/// Replaces this process with one that only waits for the next stop or start of the service. Does nothing if procd has not
 /// started this process.
 ///
-/// The `stop` of the service script would wait for a `restart` that runs at the same time, and then end the new node.
+/// procd would restart an ended node every 5 s, and lets only root delete a service.
 pub fn end_service() -> io::Result<()> {
-    let Ok(service) = env::var(SERVICE) else {
+    if env::var_os(SERVICE).is_none() {
         return Ok(());
-    };
-    let service = format!("{{\"name\":\"{service}\"}}");
-    let words = ["call", "service", "delete", &service];
-    Err(Command::new("ubus").args(words).exec())
+    }
+    Err(Command::new("sleep").arg(i32::MAX.to_string()).exec())
 }

@@ -34,7 +34,7 @@ impl ResolverLock {
                 let message =
                     "the job that disables outdated entries is still changing the resolver";
                 return Err(Failure::of(reasons::RESOLVER_CONFLICT, message)
-                    .hint("see the log of router-hosts-edits, then run the command again"));
+                    .hint("see the log of router-hosts-root, then run the command again"));
             }
             spinner.get_or_insert_with(|| user.spinner("waiting for a restart of the resolver"));
             sleep(PAUSE).await;

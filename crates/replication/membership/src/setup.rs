@@ -2,6 +2,8 @@
 //!
 //! The file MEMBER is written last. Until then the machine is no node, and everything can be repeated: a machine that
 //! asks again to join, with the same key, gets the same answer.
+//!
+//! Root changes a data directory only with the rights of its owner.
 
 use crate::certificates::{AuthorityKeyError, AuthorityKeys, member_names};
 use crate::join::administrator;
@@ -15,6 +17,7 @@ use node_config::config::{
 };
 use node_config::data_dir::{FORMED, FormationError, PKI, has_marker, refuse_removed};
 use node_config::node_flags::NodeFlags;
+use node_config::owner::AsOwner;
 use raft_store::disk::RealDisk;
 use raft_store::raft::Member;
 use raft_store::{Identity, IdentityError};
@@ -301,6 +304,7 @@ impl NewNode {
     /// # Errors
     /// It cannot be read or written.
     pub fn key(&self) -> Result<OwnKey, SetupError> {
+        let _owner = as_owner(&self.config.data_dir)?;
         let path = self.key.clone();
         match fs::read_to_string(&path) {
             Ok(pem) => Ok(OwnKey::from_pem(&pem)?),
@@ -345,6 +349,7 @@ impl NewNode {
         let certificate = authority.sign(&node, &key.public_key(), now)?;
         let administrator_certificate =
             authority.sign(&client, &administrator_key.public_key(), now)?;
+        let _owner = as_owner(data_dir)?;
         AuthorityKeys::new(data_dir, cluster).write(&authority)?;
         self.certify(&certificate, authority.ca_pem())?;
         let own = InitialMember {
@@ -369,6 +374,7 @@ impl NewNode {
     /// # Errors
     /// The files cannot be written.
     pub fn certify(&self, certificate: &str, authorities: &str) -> Result<(), SetupError> {
+        let _owner = as_owner(&self.config.data_dir)?;
         let files = member_tls(&self.config.data_dir);
         write_private(&files.cert, certificate)?;
         Ok(write_private(&files.ca, authorities)?)
@@ -383,6 +389,7 @@ impl NewNode {
             write_private(&self.path, text)?;
         }
         let data_dir = &self.config.data_dir;
+        let owner = as_owner(data_dir)?;
         let key = member_tls(data_dir).key;
         if self.key != key {
             let disk = |path: &Path| {
@@ -405,6 +412,7 @@ impl NewNode {
             config::vote_folder::write(data_dir, Some(folder))?;
         }
         member.write(data_dir)?;
+        drop(owner);
         Ok(Config::load(&self.path)?)
     }
 
@@ -417,6 +425,14 @@ impl NewNode {
             cause,
         })
     }
+}
+
+/// Takes the rights of the owner of a node's directory.
+fn as_owner(directory: &Path) -> Result<AsOwner, SetupError> {
+    AsOwner::of(directory).map_err(|cause| SetupError::Disk {
+        path: directory.to_owned(),
+        cause,
+    })
 }
 
 /// The administrator of the node with this name and id, for a certificate.

@@ -33,7 +33,7 @@
 //!
 //! | Beside `node.toml` | Content | Writer |
 //! |---|---|---|
-//! | `node.members` | the nodes that have joined, if the configuration names no other one | `config::joined_members` |
+//! | `node.members` | the nodes that have joined, if the configuration names no other one; a service has it in `node.own/` | `config::joined_members` |
 //! | `vip.toml` | the virtual addresses of the machine | `vip add` |
 //! | `node.ticket/` | the credentials with which a node joins again that has its data in memory | `setup::ticket` |
 
@@ -42,14 +42,14 @@ mod error;
 pub use error::FormationError;
 
 use crate::config::{Config, InitialMember};
+use crate::owner::AsOwner;
 use cluster::peers::Exclusion;
 use identity::uri_name::ClusterId;
 use raft_store::disk::{Disk, RealDisk, read_to_end, replace};
 use raft_store::{Identity, IdentityError};
 use serde::{Deserialize, Serialize};
-use std::os::unix::fs::{MetadataExt as _, lchown};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 /// Name of the marker of a node that belongs to a formed cluster, in the data directory.
 pub const FORMED: &str = "FORMED";
@@ -231,8 +231,17 @@ pub fn saved_beside(saved_hosts: &Path, [prefix, extension]: [&str; 2]) -> PathB
 }
 
 /// The file `node.members` of the node with the configuration at `config`.
-pub(crate) fn members_file(config: &Path) -> PathBuf {
+pub fn members_file(config: &Path) -> PathBuf {
+    let directory = own_directory(config);
+    if directory.is_dir() {
+        return directory.join("node.members");
+    }
     config.with_extension("members")
+}
+
+/// The directory for [`members_file`], if the node may not write beside its configuration.
+pub fn own_directory(config: &Path) -> PathBuf {
+    config.with_extension("own")
 }
 
 /// The ticket of the node with the configuration at `config`. If it exists, the node keeps its data in memory.
@@ -245,34 +254,13 @@ pub fn ticket_directory(config: &Path) -> PathBuf {
 /// # Errors
 /// The directory cannot be read.
 pub fn is_in_use(directory: &Path) -> Result<bool, IdentityError> {
+    // The look creates a missing lock file.
+    let _owner = AsOwner::of(directory).map_err(|cause| IdentityError::Disk {
+        action: "use",
+        path: directory.to_owned(),
+        cause,
+    })?;
     Identity::is_in_use(&RealDisk, directory)
-}
-
-/// Gives the files that root has written in a recovery to the owner of `directory`, as which the node runs.
-///
-/// # Errors
-/// The disk fails.
-pub fn return_to_owner(directory: &Path) -> io::Result<()> {
-    let owner = match fs::metadata(directory) {
-        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(()),
-        owner => owner?,
-    };
-    let mut left = Vec::from([FORMER, FORMED, MEMBER, "raft"].map(|name| directory.join(name)));
-    while let Some(path) = left.pop().filter(|_| owner.uid() != 0) {
-        let found = match fs::symlink_metadata(&path) {
-            Err(cause) if cause.kind() == io::ErrorKind::NotFound => continue,
-            found => found?,
-        };
-        if found.uid() == 0 {
-            lchown(&path, Some(owner.uid()), Some(owner.gid()))?;
-        }
-        if found.is_dir() {
-            for entry in fs::read_dir(&path)? {
-                left.push(entry?.path());
-            }
-        }
-    }
-    Ok(())
 }
 
 /// Checks that the cluster has not removed this node.

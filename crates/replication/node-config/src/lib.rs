@@ -12,5 +12,6 @@ pub mod logging;
 pub mod memory_limit;
 pub mod node_flags;
 pub mod own_address;
+pub mod owner;
 
 pub use environment::Environment;

@@ -22,6 +22,13 @@ pub(crate) enum Config {
     /// Remove a setting of the node on this machine, and restart it (root)
     #[command(subcommand, after_help = UNSET_HELP)]
     Unset(Unset),
+    /// Install and start the services for an existing node.toml (root)
+    #[command(after_help = INSTALL_HELP)]
+    InstallService {
+        /// Start nothing, as in the scripts of a package
+        #[arg(long)]
+        no_start: bool,
+    },
 }
 
 #[derive(Subcommand, Debug)]
@@ -70,6 +77,14 @@ pub(crate) struct Place {
     #[arg(long)]
     pub(crate) no_service: bool,
 }
+
+const INSTALL_HELP: &str = "\
+The command creates the router-hosts user, gives it the node's files, and installs the
+services of the node and of root. `init`, `join` and the packages do that by themselves.
+Run it for a node with an external CA, and after you have replaced only the binary.
+
+Example:
+  router-hosts config install-service";
 
 const SET_HELP: &str = "\
 The command edits node.toml, and keeps its comments. If the node does not start with the new

@@ -39,28 +39,6 @@ pub(crate) enum Dns {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Disable the resolver's entries whose names were edited elsewhere, as the node requests
-    #[command(hide = true, after_help = "Example:\n  router-hosts dns edits")]
-    Edits {
-        /// Keep running, and wait for further requests
-        #[arg(long)]
-        wait: bool,
-    },
-    /// Keep dnsmasq from waiting for a node that was killed
-    #[command(after_help = PARK_HELP)]
-    Park {
-        /// The node's configuration
-        #[arg(id = "config", long, short, value_name = "FILE")]
-        #[arg(default_value = "/etc/router-hosts/node.toml")]
-        config: PathBuf,
-    },
-    /// Repair the resolver's files after a power cut, or after cloud-init
-    #[command(after_help = PREPARE_HELP)]
-    Prepare {
-        /// Also install the systemd units that do this at each boot
-        #[arg(long)]
-        install: bool,
-    },
     /// Take the names and settings of a stopped node away from the resolver
     #[command(after_help = WITHDRAW_HELP)]
     Withdraw {
@@ -136,28 +114,6 @@ Examples:
   router-hosts dns follow --router 192.168.1.1 --entries read-only
   router-hosts dns follow --url http://192.168.1.3:3000
   router-hosts dns follow --off";
-
-const PARK_HELP: &str = "\
-dnsmasq asks the node for wildcards and other records. A node that stops parks these
-lines of its servers file: dnsmasq then refuses such queries at once, and a device asks
-its other resolver. Hosts keep their answers. The next start restores the lines.
-
-This command parks the lines of a node that was killed, and runs its hooks. The systemd
-service runs it after each stop. It needs the rights of the node.
-
-Example:
-  router-hosts dns park";
-
-const PREPARE_HELP: &str = "\
-The command parks the lines of a stopped node, as `dns park` does. If cloud-init has
-replaced /etc/hosts, it repeats the edits of `dns connect` and of following there, and at a
-boot restores the names of the cluster. It needs root.
-
-systemd runs it at each boot, before the resolver. `init`, `join`, `dns connect --apply`
-and an upgrade of the package install the units for that.
-
-Example:
-  router-hosts dns prepare";
 
 const WITHDRAW_HELP: &str = "\
 The command writes the names of the stopped node into the resolver's own settings, or

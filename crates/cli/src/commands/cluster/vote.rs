@@ -36,7 +36,7 @@ pub(super) async fn run(
             }
         }
         #[cfg(feature = "node")]
-        Vote::Allow { folder } => output.report(&machine::setup::allow_vote_folder(folder).await?),
+        Vote::Allow { folder } => output.report(&machine::setup::allow_vote_folder(folder)?),
         Vote::Check => {
             let (test, third_vote) = client.check_third_vote().await?;
             output.report(&VoteChecked { test, third_vote })
@@ -97,7 +97,7 @@ fn steps(nodes: &[NodeStatus], folders: &[VoteFolder]) -> String {
     let mut words = vec!["cluster", "vote", "add"];
     words.extend(arguments.iter().map(String::as_str));
     format!(
-        "let both nodes write in the folder; each restarts for that\n{}  then run:\n      {}",
+        "let both nodes write in the folder\n{}  then run:\n      {}",
         String::from_iter(allow),
         reports::user_command::spelled(&Shell::default().spell(Task::Run(&words)))
     )
@@ -116,7 +116,7 @@ mod tests {
             vote_folder: Some("/mnt/old".to_owned()),
             ..NodeStatus::default()
         });
-        let expected = "let both nodes write in the folder; each restarts for that
+        let expected = "let both nodes write in the folder
   run on attic:
       sudo router-hosts cluster vote allow /mnt/old
   run on cellar:

@@ -2,7 +2,7 @@
 
 use super::{node_file, terminal::Terminal};
 use crate::args::own_node::config::{Config, Place, Set, Unset};
-use crate::commands::{set_up, with_settings};
+use crate::commands::{beside_job, set_up, with_settings};
 use client::flags::Global;
 use machine::config::{self, Setting};
 use std::process::ExitCode;
@@ -12,6 +12,12 @@ pub(in crate::commands) fn run(command: Config, global: &Global) -> ExitCode {
         Config::Check { node } => {
             return with_settings(global, |settings, output| {
                 node_file::run(node.as_deref(), settings, output)
+            });
+        }
+        // OpenWrt runs this at each start of the node, also while the job has the lock.
+        Config::InstallService { no_start } => {
+            return beside_job(global, async |output| {
+                output.report(&machine::setup::install_services(!no_start).await?)
             });
         }
         Config::Set(Set::Site { site, place }) => (Setting::Site(Some(site)), place),

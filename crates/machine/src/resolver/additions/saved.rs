@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Serialize, Deserialize)]
 pub(in crate::resolver) struct SavedAdditions {
     block: String,
-    drop_in: Option<String>,
     dnsmasq: Option<String>,
     unbound: Option<String>,
     has_servers_file: bool,
@@ -17,7 +16,6 @@ impl Additions {
     pub(in crate::resolver) fn saved(&self) -> SavedAdditions {
         SavedAdditions {
             block: self.inside().to_owned(),
-            drop_in: self.drop_in.clone(),
             dnsmasq: self.dnsmasq.clone(),
             unbound: self.unbound.clone(),
             has_servers_file: self.servers.is_some(),
@@ -57,7 +55,6 @@ impl Additions {
         Self {
             path: self.path.clone(),
             config,
-            drop_in: saved.drop_in,
             dnsmasq: saved.dnsmasq,
             unbound: saved.unbound,
             servers: has_servers_file.then(|| self.servers.clone().unwrap_or_default()),

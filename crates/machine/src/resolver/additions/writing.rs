@@ -1,7 +1,7 @@
 //! Writes the additions. A file exists before a line of a resolver names it, and until no line does.
 
 use super::{
-    Additions, DNSMASQ_FILE, DROP_IN, SERVERS_FILE, directories, in_container, names, unbound,
+    Additions, DNSMASQ_FILE, SERVERS_FILE, directories, in_container, names, unbound,
 };
 use crate::resolver::Kind;
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
@@ -11,7 +11,7 @@ use dnsmasq::SYSTEM_HOSTS;
 use publish::own_name;
 use reports::failure::{Failure, reasons};
 use std::fs;
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 /// The services whose settings a write has changed.
@@ -94,15 +94,15 @@ impl Additions {
     fn write_files(&self, old: &Self, changed: &mut Changed) -> Result<(), Failure> {
         let put = |path: &str, text: &Option<String>| write(Path::new(path), text.as_deref());
 
-        // systemd lets the service write only in places that exist at its start. OpenWrt mounts them into a jail.
+        // OpenWrt mounts only those places into the jail of dnsmasq that exist at its start.
         changed.node |= match (&self.servers, &old.servers) {
-            (Some(text), None) => create_servers_file(text, &self.path)?,
+            (Some(text), None) => create_servers_file(text)?,
             (None, Some(_)) => put(SERVERS_FILE, &None)?,
             _ => false,
         };
         for directory in directories() {
             if names(&self.config, directory) && !Path::new(directory).exists() {
-                create_for_node(Path::new(directory), &self.path)?;
+                create_directory(Path::new(directory))?;
                 changed.node = true;
                 let jailed = Kind::all().filter(|kind| kind.adapter().is_jailed() && kind.runs());
                 changed.note(jailed, true);
@@ -111,7 +111,6 @@ impl Additions {
 
         self.write_unbound(old, changed)?;
         changed.node |= write(&self.path, Some(&self.config))?;
-        changed.node |= put(DROP_IN, &self.drop_in)?;
         changed.note(
             Kind::with_store(LineStore::File),
             put(DNSMASQ_FILE, &self.dnsmasq)?,
@@ -176,21 +175,19 @@ fn set_own_address(address: Option<&str>) -> Result<bool, Failure> {
     }
 }
 
-/// Creates the file for the user of the node, who owns its configuration, and for dnsmasq to read.
-fn create_servers_file(text: &str, config: &Path) -> Result<bool, Failure> {
+/// Creates the file for dnsmasq to read.
+fn create_servers_file(text: &str) -> Result<bool, Failure> {
     let path = Path::new(SERVERS_FILE);
     write(path, Some(text))?;
-    give_to_node(path, 0o644, config).map(|()| true)
+    set_mode(path, 0o644).map(|()| true)
 }
 
-fn create_for_node(directory: &Path, config: &Path) -> Result<(), Failure> {
+fn create_directory(directory: &Path) -> Result<(), Failure> {
     fs::create_dir(directory).map_err(|cause| unusable(directory, cause))?;
-    give_to_node(directory, 0o755, config)
+    set_mode(directory, 0o755)
 }
 
-fn give_to_node(path: &Path, mode: u32, config: &Path) -> Result<(), Failure> {
-    let owner = fs::metadata(config).map_err(|cause| unusable(config, cause))?;
+fn set_mode(path: &Path, mode: u32) -> Result<(), Failure> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
-        .and_then(|()| chown(path, Some(owner.uid()), Some(owner.gid())))
         .map_err(|cause| unusable(path, cause))
 }

@@ -35,8 +35,6 @@ pub(crate) struct UnboundFacts {
     /// Whether the main file includes the file of this command.
     pub(crate) reads_our_file: bool,
     pub(crate) control: conf::Control,
-    /// The group that may use the control socket.
-    pub(crate) group: Option<String>,
     /// The domains for which the user has a zone.
     pub(crate) own_zones: Vec<String>,
     /// The upstream servers.
@@ -118,7 +116,6 @@ impl Adapter for Unbound {
                 has_main_file: true,
                 reads_our_file: mounted.includes_file(),
                 control: conf::control(|name| options.values(name)),
-                group: None,
                 own_zones,
                 forwarders,
                 mounted: Some(mounted),
@@ -130,7 +127,6 @@ impl Adapter for Unbound {
                 reads_our_file: conf::has_main_include()
                     || conf::includes_our_file(&text(main_file)),
                 control: conf::control(conf::option),
-                group: conf::group(),
                 own_zones,
                 forwarders,
                 mounted: None,

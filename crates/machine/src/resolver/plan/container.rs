@@ -1,11 +1,11 @@
-//! The steps for a resolver in a container: its obstacles, the `[container]` table, and the permissions of the service.
+//! The steps for a resolver in a container: its obstacles, and the `[container]` table.
 
 use super::Planner;
+use crate::resolver::additions::HOSTS_FILE;
 use crate::resolver::container::{Network, PUBLISH, RESTART_CONTAINER, lines, table};
 use crate::resolver::facts::Facts;
 use crate::resolver::line_store::{LineEdit, LineStore};
 use crate::resolver::step::Step;
-use crate::system::service::escaped;
 use dnsmasq::{SYSTEM_HOSTS, Switch};
 use publish::container::{COPIES, Container};
 use std::net::Ipv4Addr;
@@ -130,9 +130,8 @@ impl Planner<'_> {
         {
             return;
         }
-        let file = facts.node.config.data_dir.join("hosts");
         self.hosts_instead(
-            &file,
+            Path::new(HOSTS_FILE),
             &format!("the container would keep old names in its copy of {SYSTEM_HOSTS}"),
         );
         if container.engine.is_none() && !facts.names.is_empty() {
@@ -140,7 +139,6 @@ impl Planner<'_> {
         }
     }
 
-    /// The table, and what the service needs to write in the directory.
     pub(super) fn container_table(&mut self) {
         let facts = self.facts;
         let Some(container) = facts.resolver.container_table() else {
@@ -164,32 +162,5 @@ impl Planner<'_> {
                 what,
             });
         }
-        self.permit_mounts(container);
     }
-
-    /// What the service needs to read the mounts, and to write in the directory with the settings.
-    pub(crate) fn permit_mounts(&mut self, container: &Container) {
-        let directory = container.own_directory();
-        self.unit_lines(
-            unit_lines(container),
-            format!("lets the service write in {}", directory.display()),
-        );
-    }
-}
-
-/// The directory belongs to the user of the container, and is often below /home. The service gets no other part of /home.
-fn unit_lines(container: &Container) -> Vec<String> {
-    let directory = container.own_directory();
-    let others = container.mounts.values().filter(|own| **own != directory);
-    let mut lines = Vec::from(
-        [
-            "CapabilityBoundingSet=CAP_DAC_OVERRIDE",
-            "AmbientCapabilities=CAP_DAC_OVERRIDE",
-            "ProtectHome=tmpfs",
-        ]
-        .map(String::from),
-    );
-    lines.extend(others.map(|own| format!("BindReadOnlyPaths=\"-{}\"", escaped(own))));
-    lines.push(format!("BindPaths=\"-{}\"", escaped(&directory)));
-    lines
 }

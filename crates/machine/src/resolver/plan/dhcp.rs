@@ -1,17 +1,12 @@
 //! The steps for DHCP: the `[leases]` table with the second hosts file, and the `[reservations]` table with its directory.
 
 use super::Planner;
-use crate::resolver::additions::{LEASES, RESERVATIONS};
-use crate::resolver::leases::{Key, groups_step, keys_for, no_file_on_disk, table};
+use crate::resolver::leases::{Key, keys_for, no_file_on_disk, table};
 use crate::resolver::line_store::LineStore;
 use crate::resolver::step::Step;
-use crate::system::service::may_write_hosts;
 use crate::toml_text::quoted;
 use dnsmasq::PathOption;
 use std::path::Path;
-
-/// The directory of [`LEASES`].
-const LEASES_DIRECTORY: &str = "/run/router-hosts-leases";
 
 /// In the directory that the dnsmasq of OpenWrt reads.
 const OPENWRT_FILE: &str = "/tmp/hosts/router-hosts-leases";
@@ -52,9 +47,6 @@ impl<'a> Planner<'a> {
         }
 
         let path = present.unwrap_or(Path::new(usual));
-        if path == Path::new(LEASES) {
-            self.permit_writing(LEASES_DIRECTORY);
-        }
         let is_read = self.settings.reads(path);
         if !is_read && self.has_uci() {
             self.note(format!(
@@ -106,12 +98,6 @@ impl<'a> Planner<'a> {
         } else if let Some((key, value)) = path {
             self.ask_for_key("leases", key, &value);
         }
-
-        if self.has_systemd() {
-            self.plan
-                .steps
-                .extend(groups_step(&facts.system.lease_groups, &facts.additions));
-        }
     }
 
     /// A dnsmasq without DHCP gets them, too: the line opens no port, and no command follows when the user adds a range.
@@ -141,9 +127,6 @@ impl<'a> Planner<'a> {
                 what: "[reservations], so the node writes those of hosts with a MAC".to_owned(),
             });
         }
-        if directory == Path::new(RESERVATIONS) {
-            self.permit_writing(RESERVATIONS);
-        }
         self.file_line(
             "dhcp-hostsfile",
             directory,
@@ -168,23 +151,6 @@ impl<'a> Planner<'a> {
             return None;
         }
         self.hostsfiles().next()
-    }
-
-    /// Has systemd create the directory at each start, for the user of the node.
-    fn permit_writing(&mut self, directory: &str) {
-        if self.facts.additions.drop_in().contains(directory) {
-            return;
-        }
-        let mut lines = Vec::from_iter(
-            may_write_hosts(Path::new(directory))
-                .lines()
-                .map(str::to_owned),
-        );
-        let uid = self.facts.system.node_uid;
-        if uid != 0 {
-            lines.push(format!("ExecStartPre=-+/bin/chown {uid} {directory}"));
-        }
-        self.unit_lines(lines, format!("lets the service write in {directory}"));
     }
 
     fn has_uci(&self) -> bool {

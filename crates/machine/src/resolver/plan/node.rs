@@ -11,9 +11,6 @@ use publish::hooks::Event;
 use publish::own_name;
 use std::path::Path;
 
-/// The lines of a unit that let its hooks send signals.
-const SIGNALS: &str = include_str!("../../../../../deploy/systemd/signal-resolver.conf");
-
 /// The obstacle of a node that the command cannot restart.
 pub(super) fn obstacle(facts: &Facts<'_>) -> Option<String> {
     if facts.node.service.is_some() {
@@ -201,7 +198,7 @@ impl Planner<'_> {
         });
     }
 
-    /// The hook that makes dnsmasq read its files, and the permission for its signal.
+    /// The hook that makes dnsmasq read its files.
     pub(super) fn reload_hook(&mut self) {
         let Some(dnsmasq) = self.target.kind.profile().dnsmasq else {
             return;
@@ -221,25 +218,6 @@ impl Planner<'_> {
                 what: format!("the hook {name}, which runs after each change"),
             });
         }
-        self.permit_signals();
-    }
-
-    fn permit_signals(&mut self) {
-        let facts = self.facts;
-        let present = facts
-            .additions
-            .drop_in()
-            .lines()
-            .chain(facts.system.manual_drop_in.lines());
-        let mut missing = Vec::new();
-        for line in SIGNALS.lines().filter(|line| !line.starts_with('#')) {
-            if let Some((key, _)) = line.split_once('=')
-                && !present.clone().any(|other| other.starts_with(key))
-            {
-                missing.push(line.to_owned());
-            }
-        }
-        self.unit_lines(missing, "lets the service send signals");
     }
 
     /// Debian gives the machine's name a loopback address in the hosts file.

@@ -102,14 +102,8 @@ impl<'a> Planner<'a> {
             .servers_file
             .get_or_insert_with(|| facts.usual_files().servers.into())
             .as_path();
-        if path == Path::new(SERVERS_FILE) {
-            if !facts.additions.has_servers_file() {
-                self.step(Step::ServersFile);
-            }
-            self.unit_lines(
-                vec![format!("ReadWritePaths=-{SERVERS_FILE}")],
-                format!("lets the service write {SERVERS_FILE}"),
-            );
+        if path == Path::new(SERVERS_FILE) && !facts.additions.has_servers_file() {
+            self.step(Step::ServersFile);
         }
 
         let is_read = self

@@ -12,7 +12,7 @@ use crate::resolver::editors::pihole::{file::INCLUDE, lines::PiHoleLines};
 use crate::resolver::facts::{Access, Remote, System};
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::{DNS_PORT, Kind};
-use crate::system::own_node::OwnNode;
+use crate::system::{Service, own_node::OwnNode};
 use findings::connection::{ConnectObstacle, ResolverKind};
 use hosts::{Host, HostFields, Revision, Timestamp};
 use node_config::config::Config;

@@ -1,7 +1,7 @@
 //! Runs `dns follow`, also as a step of other commands: switches following and sharing on and off.
 
 use crate::User;
-use crate::following::{self, EDITS_CONSEQUENCE, Edits, FollowReport, Source, Unconnected};
+use crate::following::{EDITS_CONSEQUENCE, Edits, FollowReport, Source, Unconnected};
 use crate::resolver::Kind;
 use crate::setup::Entries;
 use crate::sharing::adguard::{self, front};
@@ -74,7 +74,7 @@ pub async fn follow_here(
             if_not_exists: true,
             ..Follow::default()
         };
-        require_suitable(&source, entries).await?;
+        source.require_suitable(&mut own_client().await?).await?;
         Box::pin(start_here(&source, &arguments, unconnected, user)).await?
     };
     Ok(note_change(&report, user))
@@ -179,7 +179,7 @@ async fn switch_resolver(
         let was_shared = sharing::end_here(user).await?;
         return stopped?.with_lists(was_shared);
     }
-    require_suitable(source, arguments.entries).await?;
+    source.require_suitable(&mut own_client().await?).await?;
     confirm_following(source, arguments, user).await?;
     start_here(source, arguments, None, user).await
 }
@@ -189,21 +189,13 @@ fn has_adguard() -> Result<bool, Failure> {
     Ok(OwnNode::find()?.config.resolver_rewrites().is_some() || adguard::is_own_resolver())
 }
 
-async fn require_suitable(source: &Source, entries: Option<Entries>) -> Result<(), Failure> {
-    source.require_suitable(&mut own_client().await?).await?;
-    if entries == Some(Entries::Follow) {
-        following::require_editable()?;
-    }
-    Ok(())
-}
-
 /// Without a value of `--entries`, only the first run allows edits.
 fn edits_for(source: &Source, entries: Option<Entries>) -> Edits {
     match entries {
         Some(Entries::Follow) => Edits::Allow,
         Some(Entries::ReadOnly | Entries::Leave) => Edits::Forbid,
         None if source.is_followed() => Edits::AsBefore,
-        None => source.offered_edits(),
+        None => Edits::Allow,
     }
 }
 

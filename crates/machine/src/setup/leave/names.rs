@@ -12,7 +12,6 @@ use hosts::Projection;
 use hosts::error_chain::chain;
 use hosts_formats::Export;
 use membership::setup::LeavingNode;
-use node_config::data_dir::return_to_owner;
 use node_config::image::{is_image, system_directory};
 use reports::failure::{Failure, reasons};
 use std::fs::{self, OpenOptions};
@@ -48,11 +47,7 @@ pub(in crate::setup) fn stored_hosts(
     node: &LeavingNode,
     user: &impl User,
 ) -> Result<Projection, Failure> {
-    let stored = node.stored_hosts();
-    // The store may have got new files, and the node may start again as another user.
-    let data = &node.config.data_dir;
-    return_to_owner(data).map_err(|cause| unusable(data, &cause))?;
-    match stored {
+    match node.stored_hosts() {
         Ok(Some(hosts)) => return Ok(hosts),
         Ok(None) => {}
         Err(error) => user.warn(&format!(

@@ -9,9 +9,9 @@ use node_config::config::SharedRewrites;
 use node_config::image::system_directory;
 use reports::failure::{Failure, reasons};
 use resolving::adguard::{Api, ApiError, Login};
-use std::fs::File;
+use std::fs::{File, Permissions};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::{MetadataExt as _, fchown};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -83,7 +83,7 @@ pub(super) async fn with_stored(table: &SharedRewrites) -> Result<Api, Failure> 
     }
 }
 
-/// Writes the login for the account of the service, which owns the configuration. Returns the file.
+/// Writes the login for those who may read the configuration. Returns the file.
 pub(crate) fn store(table: &SharedRewrites, line: &str) -> Result<PathBuf, Failure> {
     let path = own_file(table);
     let write = || {
@@ -91,6 +91,7 @@ pub(crate) fn store(table: &SharedRewrites, line: &str) -> Result<PathBuf, Failu
         let new = create_beside(&path)?;
         new.file().write_all(line.as_bytes())?;
         fchown(new.file(), Some(service.uid()), Some(service.gid()))?;
+        new.file().set_permissions(Permissions::from_mode(service.mode() & 0o640))?;
         new.rename(&path)?
     };
     write().map_err(|cause| unusable(&path, cause))?;
@@ -105,7 +106,7 @@ pub(crate) fn delete(table: &SharedRewrites) -> Result<(), Failure> {
         .map_err(|cause| unusable(&path, cause))
 }
 
-/// The line in the login file of `table`. The service can edit that table, so root sends only a file that the service owns.
+/// The line in the login file of `table`. Root sends only a file with the owner of that table.
 pub(crate) fn stored(table: &SharedRewrites) -> Result<Option<String>, Failure> {
     let path = table.login_file.clone().unwrap_or_else(|| own_file(table));
     if !path.exists() {

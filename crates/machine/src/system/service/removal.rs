@@ -1,31 +1,14 @@
 //! Stops the service of a node: for a recovery, or when the node leaves. Leaving also removes the files of the setup.
 
-use super::{NODE, OWN_UNIT, Service, UNITS, boot, edits, unit};
-use crate::system::remove_file;
-use reports::failure::{Failure, reasons};
-use std::fs;
+use super::{NODE, ROOT, Service, UNITS, find_unit, is_own_unit, unit, upgrade};
+use crate::system::{files, supervisor};
+use reports::failure::Failure;
 use std::path::Path;
-
-const INIT_SCRIPT: &str = "/etc/init.d/router-hosts";
-
-/// The files that a setup adds to the unit. Those of the user stay.
-const DROP_INS: [&str; 6] = [
-    "following.conf",
-    "hosts-file.conf",
-    "in-memory.conf",
-    "resolver.conf",
-    "shared-list.conf",
-    "vote-folder.conf",
-];
 
 impl Service {
     /// Whether this service manager knows the service.
     pub(crate) fn is_installed(self) -> bool {
-        match self {
-            Self::Systemd => UNITS.iter().any(|directory| unit(directory).exists()),
-            Self::Procd => Path::new(INIT_SCRIPT).exists(),
-            Self::Image => true,
-        }
+        self.knows(NODE)
     }
 
     /// Stops the service until [`Self::restart`], or the next start of the machine.
@@ -45,33 +28,44 @@ impl Service {
         self.tell("restart", NODE)
     }
 
-    /// Stops the service, which no longer starts with the machine. The files of a package stay.
+    /// Stops both services, which no longer start with the machine. The files of a package stay.
     ///
     /// # Errors
-    /// It does not stop, or a file cannot be removed.
+    /// One does not stop, or a file cannot be removed.
     pub(crate) fn remove(self) -> Result<(), Failure> {
-        let removed = self.disable(NODE).and_then(|()| match self {
-            Self::Systemd => remove_unit(),
-            Self::Procd | Self::Image => Ok(()),
-        });
+        let removed = match self {
+            Self::Systemd => self.disable_both().and_then(|()| remove_units()),
+            Self::Procd => self.disable_both(),
+            Self::Image => supervisor::tell(supervisor::REMOVE),
+        };
         removed.map_err(|failure| failure.hint("correct that, then run the command again"))
+    }
+
+    fn disable_both(self) -> Result<(), Failure> {
+        self.disable(NODE)?;
+        if self.knows(ROOT) {
+            self.disable(ROOT)?;
+        }
+        Ok(())
+    }
+
+    fn knows(self, name: &str) -> bool {
+        match self {
+            Self::Systemd => find_unit(name).is_some(),
+            Self::Procd => Path::new("/etc/init.d").join(name).exists(),
+            Self::Image => true,
+        }
     }
 }
 
-fn remove_unit() -> Result<(), Failure> {
-    edits::remove()?;
-    let [own, ..] = UNITS.map(unit);
-    let directory = own.with_extension("service.d");
-    let is_own = fs::read_to_string(&own).is_ok_and(|text| text.starts_with(OWN_UNIT));
-    let drop_ins = DROP_INS.iter().map(|name| directory.join(name));
-    for path in drop_ins.chain(boot::paths()).chain(is_own.then_some(own)) {
-        remove_file(&path).map_err(|cause| {
-            let message = format!("cannot remove {}: {cause}", path.display());
-            Failure::of(reasons::SERVICE, message)
-        })?;
-    }
-    if let Err(cause) = fs::remove_dir(&directory) {
-        tracing::debug!(%cause, "the directory of drop-ins stays");
+fn remove_units() -> Result<(), Failure> {
+    upgrade::remove_units()?;
+    upgrade::remove_drop_ins()?;
+    // While the node's unit exists, a repeated command returns here.
+    for name in [ROOT, NODE] {
+        if is_own_unit(name) {
+            files::write(&unit(UNITS[0], name), None)?;
+        }
     }
     Service::Systemd.reload()
 }

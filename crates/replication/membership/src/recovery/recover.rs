@@ -21,11 +21,13 @@ use node_config::Environment;
 use node_config::config::{Config, InitialMember, MemberFile, Stage};
 use node_config::data_dir::{FormationError, read_lineage, refuse_missing_log, refuse_removed};
 use node_config::node_flags::NodeFlags;
+use node_config::owner::AsOwner;
 use proto::concurrent::join_all;
 use raft_store::MemoryLimit;
 use raft_store::blocking::run_on_thread;
 use raft_store::raft::RaftMembership;
 use raft_store::sole_member::{Logged, OfflineStore};
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use third_vote::{FolderError, VoteFileId, VoteFolder};
@@ -60,6 +62,9 @@ pub enum RecoverError {
     /// It was removed, or has lost its data.
     #[error(transparent)]
     Formation(#[from] FormationError),
+    /// Root cannot take the rights of the node.
+    #[error("cannot work as the owner of the data directory")]
+    Owner(#[source] io::Error),
     /// It cannot ask the others.
     #[error("cannot use the certificates")]
     Tls(#[from] TlsError),
@@ -102,9 +107,12 @@ impl<'a> Survivor<'a> {
         refuse_removed(disk, dir)?;
         refuse_missing_log(disk, dir)?;
         let memory = MemoryLimit::new(environment.memory(config));
-        let store = sole_member::open(&environment.store, dir, config.cluster, config.id, memory);
-        let store = store.map_err(RenewalError::from)?;
-        let logged = sole_member::read_log(&store, &environment.store, dir)?;
+        let (store, logged) = as_owner(config, || {
+            let store = sole_member::open(&environment.store, dir, config.cluster, config.id, memory);
+            let store = store.map_err(RenewalError::from)?;
+            let logged = sole_member::read_log(&store, &environment.store, dir)?;
+            Ok((store, logged))
+        })?;
         let loss = survey(config, environment, &logged).await?.judge(&logged)?;
         Ok(Self {
             config,
@@ -138,7 +146,9 @@ impl<'a> Survivor<'a> {
         let now = time_if_set(clock);
         let renewal = Renewal::of_survivor(logged, cluster, own.clone(), now, lineage)?;
         let revision = renewal.state.revision();
-        renewal.write(&environment.store, &config.data_dir, Some(store))?;
+        as_owner(config, || {
+            Ok(renewal.write(&environment.store, &config.data_dir, Some(store))?)
+        })?;
         let deleted = match file {
             Some(file) => in_folder(config, environment, file, VoteFolder::delete).await,
             None => Ok(()),
@@ -150,13 +160,22 @@ impl<'a> Survivor<'a> {
                 stage: Stage::Belongs,
                 members: vec![own],
             };
-            member.write(&config.data_dir)?;
+            as_owner(config, || Ok(member.write(&config.data_dir)?))?;
         }
         Ok(Recovered {
             revision,
             vote_file_problem: deleted.err(),
         })
     }
+}
+
+/// Does `work` with the rights of the node. The folder of the third vote may need those of root.
+fn as_owner<T>(
+    config: &Config,
+    work: impl FnOnce() -> Result<T, RecoverError>,
+) -> Result<T, RecoverError> {
+    let _owner = AsOwner::of(&config.data_dir).map_err(RecoverError::Owner)?;
+    work()
 }
 
 /// Asks the other members and the third vote, all at once.

@@ -2,7 +2,7 @@
 //!
 //! Only the configuration is needed, so a deletion that was interrupted can be repeated.
 
-use super::SetupError;
+use super::{SetupError, as_owner};
 use crate::recovery::former_nodes::last_change;
 use crate::saved_hosts::{DRAFT, SavedHosts};
 use cluster::alone::Mark;
@@ -12,7 +12,7 @@ use identity::issue::unfinished_private;
 use node_config::Environment;
 use node_config::config::{self, Config, InitialMember, MemberFile};
 use node_config::data_dir::{
-    ENTRIES, MEMBER, REMOVED, REPLACED, describe_saved, has_marker, ticket_directory,
+    ENTRIES, MEMBER, REMOVED, REPLACED, describe_saved, has_marker, is_in_use, ticket_directory,
 };
 use raft_store::disk::{RealDisk, UNFINISHED};
 use raft_store::sole_member::OfflineStore;
@@ -50,6 +50,7 @@ impl LastState {
     /// The disk fails, or the directory has too many such files.
     pub fn save(self) -> Result<PathBuf, SetupError> {
         let Self { hosts, files, .. } = self;
+        let _owner = as_owner(&files.directory)?;
         let saved = files.draft(hosts);
         let saved = saved.and_then(|path| files.keep(&path).map(|()| path));
         saved.map_err(|cause| SetupError::Disk {
@@ -113,7 +114,7 @@ impl LeavingNode {
     /// # Errors
     /// The data directory cannot be read.
     pub fn is_running(&self) -> Result<bool, SetupError> {
-        Ok(Identity::is_in_use(&RealDisk, &self.config.data_dir)?)
+        Ok(is_in_use(&self.config.data_dir)?)
     }
 
     /// Whether the data directory belongs to a node. After a reboot, a node in memory has only its ticket.
@@ -146,6 +147,7 @@ impl LeavingNode {
     /// The data is damaged, or does not fit into the memory.
     pub fn stored_hosts(&self) -> Result<Option<Projection>, SetupError> {
         let (environment, directory) = (Environment::real(), self.config.data_dir.clone());
+        let _owner = as_owner(&directory)?;
         let unreadable = |cause| SetupError::Unreadable {
             directory: directory.join("raft"),
             cause,
@@ -189,6 +191,7 @@ impl LeavingNode {
         let Some(LastState { hosts, files, .. }) = self.last_state()? else {
             return Ok(None);
         };
+        let _owner = as_owner(&files.directory)?;
         let saved = files.save_changes(hosts, mark, None);
         saved.map_err(|cause| SetupError::Disk {
             path: files.directory,
@@ -202,6 +205,7 @@ impl LeavingNode {
     /// The disk fails.
     pub fn delete_data(&self) -> Result<(), SetupError> {
         let data_dir = &self.config.data_dir;
+        // Root may do this itself: each path is directly in a directory that the node cannot replace, and no link is followed.
         let entries = ENTRIES.iter().map(|name| data_dir.join(name));
         for path in [ticket_directory(&self.path)].into_iter().chain(entries) {
             // A node that was killed while it replaced the file has left one of these.
@@ -225,6 +229,7 @@ impl LeavingNode {
     /// The disk fails.
     pub fn set_aside(&self) -> Result<(), SetupError> {
         let (data_dir, aside) = (&self.config.data_dir, self.aside());
+        let _owner = as_owner(data_dir)?;
         unless_missing(&aside, fs::create_dir_all(&aside))?;
         for name in moved_entries() {
             let path = data_dir.join(name);
@@ -242,6 +247,7 @@ impl LeavingNode {
     /// The disk fails.
     pub fn settle(&self) -> Result<(), SetupError> {
         let (data_dir, aside) = (&self.config.data_dir, self.aside());
+        let _owner = as_owner(data_dir)?;
         if aside.exists() && MemberFile::read(data_dir)?.is_none() {
             for name in moved_entries().rev() {
                 let path = data_dir.join(name);

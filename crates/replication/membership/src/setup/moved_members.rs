@@ -11,12 +11,10 @@ use identity::tls::Tls;
 use identity::uri_name::Peer;
 use ipnet::Ipv4Net;
 use node_config::config::{Config, InitialMember, MemberFile};
-use node_config::data_dir::MEMBER;
+use node_config::owner::AsOwner;
 use proto::concurrent::join_all;
 use std::error::Error;
-use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -98,14 +96,8 @@ pub async fn search(
         missing.push(Missing { name, address });
     }
     if missing.iter().any(|member| member.address.is_some()) {
+        let _owner = AsOwner::of(&config.data_dir)?;
         file.write(&config.data_dir)?;
-        // The service has its own user.
-        let owner = fs::metadata(&config.data_dir)?;
-        lchown(
-            config.data_dir.join(MEMBER),
-            Some(owner.uid()),
-            Some(owner.gid()),
-        )?;
     }
     Ok(missing)
 }

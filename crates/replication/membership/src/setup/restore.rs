@@ -3,7 +3,7 @@
 //! The file MEMBER is written into the directory `RESTORING` before any data, and moved into place last. So a data
 //! directory that has it there holds an interrupted restore, which [`discard_interrupted`] deletes, and no other one does.
 
-use super::{FIRST, Founded, NewNode, SetupError, administrator_subject};
+use super::{FIRST, Founded, NewNode, SetupError, administrator_subject, as_owner};
 use crate::certificates::{AuthorityKeys, certified_names};
 use crate::join::{certificates, open_certificates, time_of_day};
 use crate::recovery::backup::Backup;
@@ -19,9 +19,8 @@ use identity::tls::join::{join_client, node_of_cluster};
 use identity::uri_name::{ClusterId, Peer};
 use monitoring::cluster_status::domain_rules::restored_gossip;
 use node_config::config::{self, Config, InitialMember, MemberFile, Stage, member_tls};
-use node_config::data_dir::{FORMED, FORMER, GOSSIP, MEMBER, PKI, RESTORING, VOTE_FOLDER};
+use node_config::data_dir::{FORMED, FORMER, GOSSIP, MEMBER, PKI, RESTORING, VOTE_FOLDER, is_in_use};
 use proto::concurrent::join_all;
-use raft_store::Identity;
 use raft_store::disk::{Disk as _, RealDisk};
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -171,6 +170,7 @@ impl Restore {
             authorities: to_pem(&open_certificates(&renewal.state)),
         };
         let data_dir = &new.config.data_dir;
+        let owner = as_owner(data_dir)?;
         new.create_directories()?;
         let marker = data_dir.join(RESTORING);
         let created = RealDisk.create_dir_all(&marker);
@@ -185,6 +185,7 @@ impl Restore {
         }
         let written = renewal.write(&raft_store::Environment::real(), data_dir, None);
         written.map_err(|cause| SetupError::Restore(cause.into()))?;
+        drop(owner);
         Ok((new, founded))
     }
 }
@@ -212,6 +213,7 @@ fn complete(new: &NewNode) -> Result<Config, SetupError> {
         write_private(&new.path, text)?;
     }
     let data_dir = &new.config.data_dir;
+    let owner = as_owner(data_dir)?;
     if let Some(folder) = &new.vote {
         config::vote_folder::write(data_dir, Some(folder))?;
     }
@@ -220,15 +222,17 @@ fn complete(new: &NewNode) -> Result<Config, SetupError> {
         .and_then(|()| fs::remove_dir_all(&marker))
         .and_then(|()| RealDisk.sync_dir(data_dir))
         .map_err(disk_error(&marker))?;
+    drop(owner);
     Ok(Config::load(&new.path)?)
 }
 
 /// Deletes what an interrupted restore has written into `data_dir`. No node has run on it, and the backup has all of it.
 pub(super) fn discard_interrupted(data_dir: &Path) -> Result<(), SetupError> {
     let marker = data_dir.join(RESTORING);
-    if !marker.join(MEMBER).exists() || Identity::is_in_use(&RealDisk, data_dir)? {
+    if !marker.join(MEMBER).exists() || is_in_use(data_dir)? {
         return Ok(());
     }
+    let _owner = as_owner(data_dir)?;
     for name in ["raft", PKI, VOTE_FOLDER, FORMED, FORMER, GOSSIP, RESTORING] {
         let path = data_dir.join(name);
         let removed = match path.is_dir() {

@@ -3,7 +3,7 @@
 //! It is a directory beside the configuration, on a disk or flash memory, and is written twice after each reboot, and for
 //! a new authority or name. The node never votes, because it would lose its votes with its data.
 
-use super::{NewNode, SetupError};
+use super::{NewNode, SetupError, as_owner};
 use identity::issue::write_private;
 use node_config::config::{self, Config, MemberFile, Stage};
 use node_config::data_dir::{PKI, ticket_directory};
@@ -28,6 +28,7 @@ const FILES: [&str; 5] = [
 /// The disk fails, or the place of the node in its cluster cannot be read.
 pub fn save(config: &Path, data_dir: &Path) -> Result<(), SetupError> {
     let ticket = ticket_directory(config);
+    let _owner = (as_owner(&ticket)?, as_owner(data_dir)?);
     copy(data_dir, &ticket)?;
     if let Some(member) = MemberFile::read(data_dir)? {
         member.write(&ticket)?;

@@ -5,13 +5,19 @@ use crate::resolver::container::table::inside;
 use crate::system::run;
 use publish::container::Container;
 use reports::failure::Failure;
+use std::env;
 
 /// Fails if the container runs Unbound, and its checker rejects the settings.
 pub(crate) fn check(container: &Container) -> Result<(), Failure> {
     let Some(words) = command(container) else {
         return Ok(());
     };
-    run(&words.each_ref().map(String::as_str)).map_err(|failure| {
+    let mut words = Vec::from_iter(words.iter().map(String::as_str));
+    // Podman enters the container by itself, which the sandbox of the root service forbids. systemd sets the variable.
+    if words.first() == Some(&"podman") && env::var_os("INVOCATION_ID").is_some() {
+        words.splice(..0, ["systemd-run", "--quiet", "--collect", "--wait", "--pipe"]);
+    }
+    run(&words).map_err(|failure| {
         failure.hint("correct the settings of Unbound, then run the command again")
     })
 }

@@ -138,12 +138,6 @@ pub(crate) fn control(option: impl Fn(&str) -> Vec<String>) -> Control {
     }
 }
 
-/// The group that may use the control socket: the first one of the user of Unbound.
-pub(crate) fn group() -> Option<String> {
-    let user = option("username").pop()?;
-    words(Command::new("id").args(["-gn", "--", &user])).pop()
-}
-
 /// The values of an option; none if `unbound-checkconf` prints none.
 pub(crate) fn option(name: &str) -> Vec<String> {
     words(Command::new(checker()).args(["-o", name]))

@@ -84,14 +84,6 @@ pub(super) fn local_data(planner: &mut Planner<'_>) -> bool {
             ),
         });
     }
-
-    let mut lines = vec![format!("ReadWritePaths=-{DIRECTORY}")];
-    if let Some(group) = &facts.installation.unbound.group {
-        lines.push(format!("SupplementaryGroups={group}"));
-    }
-    let what =
-        format!("lets the service write in {DIRECTORY}, and use the control socket of Unbound");
-    planner.unit_lines(lines, what);
     true
 }
 
@@ -145,7 +137,6 @@ fn local_data_in_container(planner: &mut Planner<'_>, mounted: &MountedSettings)
             what: format!("a control socket and the names, both in {}", own.display()),
         });
     }
-    planner.permit_mounts(&mounted.container);
 }
 
 /// dnsmasq gets the marker from the node's DNS port.
