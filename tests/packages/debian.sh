@@ -18,8 +18,8 @@ stop
 install -m 755 "$here/systemctl" "$root/usr/bin/systemctl"
 for tool in systemd-sysusers systemd-tmpfiles; do ln -s /bin/true "$root/usr/bin/$tool"; done
 mkdir -p "$root/run/systemd/system"
-on systemctl enable router-hosts
-on systemctl restart router-hosts
+on useradd --system --user-group router-hosts
+on router-hosts config install-service >/dev/null
 wait_for on router-hosts cluster status
 first=$(cat "$root/run/node")
 
@@ -61,7 +61,7 @@ if command -v systemd-analyze >/dev/null; then
 fi
 
 on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
-is_gone /usr/bin/router-hosts /run/node
+is_gone /usr/bin/router-hosts /run/node /run/root
 ! grep tv.lan "$root/etc/hosts" || fail "the removal left the node's block"
 [ -e "$root$daily.timer" ] || fail "the removal deleted the timer"
 cmp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the removal deleted the backup"
@@ -71,7 +71,7 @@ serves /etc/hosts tv.lan
 
 on apt-get purge -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 grep -q "cluster remove" "$work/apt" || fail "the purge did not say what it deletes"
-is_gone /run/node /etc/router-hosts /var/lib/router-hosts /etc/systemd/system/router-hosts.service.d \
+is_gone /run/node /etc/router-hosts /var/lib/router-hosts /var/lib/router-hosts-root \
     /usr/share/doc/router-hosts
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"
 grep -q tv.lan "$root/etc/router-hosts-names.json" || fail "without a resolver, the purge left no export"
@@ -84,9 +84,6 @@ runs() {
 
 # A program without a package: `cluster init` writes a unit for it, which a package replaces.
 install -D -m 755 "$program" "$root/usr/local/bin/router-hosts"
-on install -d -o nobody /tmp/lan
-! on router-hosts cluster init --hosts /tmp/lan/hosts 2>"$work/errors" || fail "the service cannot write this file"
-grep -q "belongs to another user" "$work/errors" || fail "$(cat "$work/errors")"
 ! on router-hosts host list 2>"$work/errors" || fail "there is no cluster yet"
 grep -q "router-hosts init" "$work/errors" || fail "$(cat "$work/errors")"
 
@@ -100,17 +97,16 @@ on router-hosts backup schedule "/mnt/my nas" >/dev/null || fail "backup schedul
 on router-hosts cluster leave --yes >/dev/null || fail "cluster leave"
 is_gone /run/timer $daily.service $daily.timer
 is_gone /run/node /run/enabled /var/lib/router-hosts /etc/router-hosts/client /etc/.hosts.before-router-hosts \
-    /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
+    /run/root /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts-root.service
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"
 
 on router-hosts cluster init >/dev/null || fail "cluster init"
 wait_for runs /usr/local/bin/router-hosts
-# systemd compares the two at each start, and reports a difference.
-mode=$(sed -n 's/^ConfigurationDirectoryMode=0//p' "$root/etc/systemd/system/router-hosts.service.d/hosts-file.conf")
-[ "$(stat -c %a "$root/etc/router-hosts")" = "$mode" ] || fail "the directory of the configuration does not have the mode $mode"
+[ "$(on stat -c '%U:%G %a' /etc/router-hosts)" = "root:router-hosts 750" ] || fail "the configuration has other owners"
 on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
 install_version 1.0.0
 wait_for runs /usr/bin/router-hosts
+is_gone /etc/systemd/system/router-hosts-root.service
 wait_for on router-hosts host get nas.lan
 grep -q "old binary.*/usr/local/bin/router-hosts" "$work/apt" || fail "no warning about the old binary: $(cat "$work/apt")"
 

@@ -55,14 +55,17 @@ busybox_system() {
     cp "$(command -v busybox)" "$root/bin/busybox"
     on /bin/busybox --install -s
     echo "root:x:0:0:root:/root:/bin/sh" >"$root/etc/passwd"
+    echo "root:x:0:" >"$root/etc/group"
     echo "127.0.0.1 localhost" >"$root/etc/hosts"
 }
 
-# start: runs the command of the unit.
+# Without a service manager, there is no root service.
+serve='router-hosts serve --config /etc/router-hosts/node.toml'
+
+# start: runs the node.
 start() {
-    command=$(sed -n 's/^ExecStart=//p' "$here/../../deploy/systemd/router-hosts.service")
     # shellcheck disable=SC2086 # a command line
-    $machine $command >>"$root/tmp/log" 2>&1 &
+    $machine $serve >>"$root/tmp/log" 2>&1 &
     node=$!
     wait_for on router-hosts cluster status
 }
@@ -82,8 +85,7 @@ serves() {
 set_up() {
     on router-hosts cluster init -f table >"$work/printed" || fail "cluster init"
     printed=$(sed -n 's/^  \(router-hosts serve .*\)/\1/p' "$work/printed")
-    unit=$(sed -n 's,^ExecStart=/usr/bin/,,p' "$here/../../deploy/systemd/router-hosts.service")
-    [ "$printed" = "$unit" ] || fail "cluster init printed: $(cat "$work/printed")"
+    [ "$printed" = "$serve" ] || fail "cluster init printed: $(cat "$work/printed")"
     start
     on router-hosts host add --ip 10.9.0.7 --hostname nas.lan >/dev/null
     serves /etc/hosts nas.lan

@@ -17,7 +17,7 @@ install_version() {
 }
 
 busybox_system
-mkdir -p "$root/lib" "$root/etc/init.d"
+mkdir -p "$root/lib" "$root/etc/init.d" "$root/var/run"
 touch "$root/etc/openwrt_release" "$root/sbin/procd"
 install -m 755 "$here/rc.common" "$root/etc/rc.common"
 # Debian's busybox has no pgrep.
@@ -35,10 +35,14 @@ END
 cat >"$root/bin/ubus" <<'END'
 #!/bin/sh
 [ "$3" = delete ] || exit 0
-if [ "$*" != 'call service delete {"name":"router-hosts"}' ] || [ ! -e /tmp/node ]; then exit 4; fi
-node=$(cat /tmp/node)
-rm /tmp/node
-{ kill "$node" && sleep 5 && kill -KILL "$node"; } >/dev/null 2>&1 &
+case $4 in
+'{"name":"router-hosts"}') id=/tmp/node ;;
+'{"name":"router-hosts-root"}') id=/tmp/root ;;
+esac
+[ -e "$id" ] || exit 4
+process=$(cat $id)
+rm $id
+{ kill "$process" && sleep 5 && kill -KILL "$process"; } >/dev/null 2>&1 &
 END
 cat >"$root/etc/init.d/dnsmasq" <<'END'
 #!/bin/sh
@@ -75,8 +79,10 @@ is_gone /tmp/node
 mkdir "$root/etc/router-hosts"
 echo "not a configuration" >"$root/etc/router-hosts/node.toml"
 on /etc/init.d/router-hosts start
-wait_for test ! -e "$root/tmp/node"
+wait_for sh -c "grep -q sleep /proc/\$(cat $root/tmp/node)/cmdline"
 grep -q node.toml "$root/tmp/errors" || fail "the node did not start"
+on /etc/init.d/router-hosts stop
+on /etc/init.d/router-hosts-root stop
 rm -r "$root/etc/router-hosts" "$root/tmp/errors"
 
 # An access point: dnsmasq is disabled, and has not created the directory of the hosts file.
@@ -88,6 +94,7 @@ serves /tmp/hosts/router-hosts "router-hosts revision"
 grep -q "dnsmasq is disabled" "$work/notes" || fail "no warning about dnsmasq: $(cat "$work/notes")"
 wait_for sh -c "$machine router-hosts cluster status | grep -q '\"verdict\": *\"healthy\"'"
 on /etc/init.d/router-hosts stop
+on /etc/init.d/router-hosts-root stop
 rm -r "$root/etc/router-hosts" "$root/tmp/hosts/router-hosts"
 touch "$root/etc/rc.d/S19dnsmasq"
 # In place of dnsmasq, a shell with that name notes each signal in /tmp/signals.
@@ -96,7 +103,7 @@ cp "$root/bin/busybox" "$root/opt/dnsmasq"
 $machine sh -c 'exec -a sh /opt/dnsmasq -c "trap \"echo HUP >>/tmp/signals\" HUP; while :; do /bin/sleep 0.2; done"' &
 
 # As if only the program had been copied to the router.
-rm "$root/etc/init.d/router-hosts" "$root/lib/upgrade/router-hosts.sh"
+rm "$root/etc/init.d/router-hosts" "$root/etc/init.d/router-hosts-root" "$root/lib/upgrade/router-hosts.sh"
 on router-hosts cluster init >"$work/printed" 2>"$work/notes" || fail "cluster init: $(cat "$work/notes")"
 grep -q "dhcp.guest has ignore_hosts_dir" "$work/notes" || fail "no warning about ignore_hosts_dir: $(cat "$work/notes")"
 [ -e "$root/lib/upgrade/router-hosts.sh" ] || fail "an upgrade of the firmware would delete the node"
@@ -106,6 +113,8 @@ serves /tmp/hosts/router-hosts nas.lan
 wait_for test -s "$root/tmp/signals"
 ! grep INFO "$root/tmp/errors" || fail "procd logs these lines as errors"
 first=$(cat "$root/tmp/node")
+grep -q '^Uid:.32768' "/proc/$first/status" || fail "the node has another user"
+grep -q '^NoNewPrivs:.1' "/proc/$first/status" || fail "the node may gain privileges"
 
 # The daily backup is one line among those of the user, also after a second command.
 crontab=$root/etc/crontabs/root
@@ -129,7 +138,7 @@ install_version 1.1.0 1
 grep -q "shutdown: stopped" "$root/tmp/log" || fail "the node was killed"
 wait_for on router-hosts host get nas.lan
 cmp "$config" "$work/config" || fail "the upgrade changed the configuration"
-[ "$(stat -c %a "$config")" = 600 ] || fail "the upgrade changed the mode of the configuration"
+[ "$(stat -c %a "$config")" = 640 ] || fail "the upgrade changed the mode of the configuration"
 
 # upgrade_firmware: what sysupgrade does with the files of the package and the node. Its archive has no directories.
 upgrade_firmware() {
@@ -139,6 +148,7 @@ upgrade_firmware() {
         for hook in $sysupgrade_init_conffiles; do $hook /tmp/kept; done'
     sed 's,^/,,' "$root/tmp/kept" | tar -C "$root" -cf "$work/kept.tar" -T -
     (cd "$root" && rm -rf etc/router-hosts lib/upgrade etc/init.d/router-hosts* etc/rc.d/*router-hosts* usr/bin/router-hosts tmp/control tmp/hosts)
+    on ubus call service delete '{"name":"router-hosts-root"}' || true
     tar -C "$root" -xf "$work/kept.tar"
 }
 
@@ -156,7 +166,7 @@ wait_for on router-hosts host get nas.lan
 grep -q "backup create" "$crontab" || fail "an upgrade removed the daily backup"
 on /tmp/control/prerm remove
 grep -q "backup create" "$crontab" || fail "the removal deleted the daily backup"
-is_gone /tmp/node /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts /etc/init.d/router-hosts-names
+is_gone /tmp/node /tmp/root /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts /etc/init.d/router-hosts-names
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 
 # The archive for other systems replaces the old hook, too.
@@ -168,7 +178,7 @@ on /etc/init.d/router-hosts enable
 on /etc/init.d/router-hosts start
 serves /tmp/hosts/router-hosts nas.lan
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh remove >/dev/null
-is_gone /tmp/node /tmp/hosts/router-hosts
+is_gone /tmp/node /tmp/root /tmp/hosts/router-hosts
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh >/dev/null
 serves /tmp/hosts/router-hosts nas.lan
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh purge >/dev/null

@@ -181,11 +181,10 @@ fn set_up(machine: &Machine, zones: &str) {
     machine.run("router-hosts record add '*.later.example.com' A 10.0.0.9");
 }
 
-/// Sends SIGKILL to the node, and then runs the commands that systemd runs after the end of its process.
+/// Sends SIGKILL to the node, and waits for its end.
 const KILL: &str = r#"node=$(cat /run/router-hosts.pid)
 kill -KILL "$node"
-while [ -e "/proc/$node" ]; do sleep 0.05; done
-sed -n 's/^ExecStopPost=[-+]*//p' /etc/systemd/system/router-hosts.service | sh -e"#;
+while [ -e "/proc/$node" ]; do sleep 0.05; done"#;
 
 /// Checks all rows in the four states of the node. `pid_file` is that of the resolver.
 fn in_each_state(machine: &Machine, rows: &[Row], pid_file: &str) {

@@ -208,6 +208,10 @@ fn the_package_connects_pi_hole_as_the_guide_says() {
         docker run -d --label router-hosts.names=photos.lan busybox sleep 600",
     );
     answers(&switch, &attic.address, "photos.lan", &cellar.address);
+    cellar.denies_node(&format!(
+        "connect:/run/docker.sock signal:pihole-FTL read:{PROJECT}/etc-pihole/pihole.toml create:{PROJECT}/etc-pihole
+        create:{PROJECT}/etc-pihole/router-hosts"
+    ));
 
     attic.in_project("docker compose restart");
     cellar.up(own_compose());
@@ -265,6 +269,10 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
     }
     has_reservation(attic);
     is_healthy(attic, IN_IMAGE);
+    attic.denies_node_only(
+        "signal:pihole-FTL read:/etc/pihole/pihole.toml create:/etc/pihole create:/etc/pihole/router-hosts create:/backups
+        create:/data write:/data/node.toml write:/data/hosts read:/data/client/key.pem connect:/data/supervisor.sock",
+    );
 
     // No engine restarts Pi-hole for a further line.
     let before = cellar.in_project("cat etc-pihole/pihole.toml");

@@ -31,7 +31,7 @@ const AS_UPGRADED: &str =
 const SECOND_FILE: &str = "/run/router-hosts-leases/hosts";
 
 /// Prints all files that the command may change.
-const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d systemd/system/router-hosts.service.d | sort
+const FILES: &str = "cd /etc; grep -r '' router-hosts/node.toml dnsmasq.d | sort
     find dnsmasq.* unbound -name '*router-hosts*' 2>/dev/null || true";
 
 /// A machine on which dnsmasq runs with these settings, and an upgraded node with one host.
@@ -105,7 +105,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     machine.run("echo nameserver 127.0.0.53 >/etc/resolv.conf; echo no-resolv >/etc/dnsmasq.conf");
     machine.run(LEASE);
     let before = machine.run(FILES);
-    for (flags, steps) in [("", 14), ("--no-local", 13)] {
+    for (flags, steps) in [("", 10), ("--no-local", 9)] {
         let plan = machine.json(&format!("router-hosts dns connect {flags}"));
         assert_eq!(plan["steps"].as_array().unwrap().len(), steps, "{plan}");
     }
@@ -129,14 +129,13 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
         &[
             "address = \"127.0.0.1:53\"",
             "local=/lan/",
-            "AmbientCapabilities=CAP_KILL",
-            "ReadWritePaths=\"-/run/router-hosts-leases\"",
         ],
     );
     assert_eq!(
-        machine.run("stat -c %a /etc/router-hosts/node.toml"),
-        "600\n"
+        machine.run("stat -c '%U:%G %a' /etc/router-hosts/node.toml"),
+        "root:router-hosts 640\n"
     );
+    machine.denies_node("write:/etc/dnsmasq.router-hosts create:/etc/dnsmasq.d signal:dnsmasq");
     follows_changes(&machine);
     serves_leases(&machine, "lan");
     // Without `local=` and an upstream server, this query is refused.
@@ -339,7 +338,7 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         }
         machine.run(leave);
         machine.run(&format!(
-            "test ! -e {LINES} -a ! -e {SECOND_FILE} -a ! -e /etc/dnsmasq.router-hosts -a ! -e /etc/systemd/system/router-hosts.service.d"
+            "test ! -e {LINES} -a ! -e {SECOND_FILE} -a ! -e /etc/dnsmasq.router-hosts -a ! -e /etc/systemd/system/router-hosts-root.service"
         ));
     }
 }
@@ -379,7 +378,7 @@ fn other_resolvers_are_found_by_their_processes() {
     );
     let after = machine.run(FILES);
     assert!(
-        after.contains("127.0.0.1:54") && !after.contains("hooks") && !after.contains("CAP_KILL"),
+        after.contains("127.0.0.1:54") && !after.contains("hooks"),
         "{after}"
     );
     machine.fails(
@@ -437,11 +436,15 @@ lib=$(readlink -f /lib)
 mkdir /run/lib-layer
 mv /run/upgrade /run/lib-layer
 mount -t overlay overlay -o "lowerdir=/run/lib-layer:$lib" "$lib"
-echo ExecStart=router-hosts serve --config /etc/router-hosts/node.toml >/etc/systemd/system/router-hosts.service
+printf '%s\n' 'ExecStart=router-hosts serve --config /etc/router-hosts/node.toml --root-service' User=router-hosts \
+    Wants=router-hosts-root >/etc/systemd/system/router-hosts.service
+echo ExecStart=router-hosts root-service >/etc/systemd/system/router-hosts-root.service
 cat >/etc/init.d/router-hosts <<'END'
 #!/bin/sh
-exec systemctl "$1" router-hosts
+[ "$1" != restart ] || router-hosts config install-service --no-start >/dev/null
+exec systemctl "$1" "${0##*/}"
 END
+cp /etc/init.d/router-hosts /etc/init.d/router-hosts-root
 cat >/etc/init.d/dnsmasq <<'END'
 #!/bin/sh
 case $1 in start | restart | reload) echo "$1" >>/run/verbs ;; *) exit 0 ;; esac
@@ -489,7 +492,7 @@ case $* in
 *) exit 1 ;;
 esac
 END
-chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/uci /run/tools/ubus
+chmod +x /etc/init.d/router-hosts* /etc/init.d/dnsmasq /run/tools/uci /run/tools/ubus
 echo /corp/127.0.0.9 >/run/server
 /etc/init.d/dnsmasq restart"#
 );

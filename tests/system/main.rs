@@ -36,6 +36,7 @@ mod lan_probe;
 mod lease_commands;
 mod leases;
 mod migration;
+mod node_user;
 mod openssl;
 mod other_site;
 mod overload;

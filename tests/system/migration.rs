@@ -20,9 +20,7 @@ const EXPECTED: &str = "192.168.1.8 192.168.1.7 \"hello\" nas.lan.";
 fn a_migrated_machine_keeps_its_names_and_can_be_followed() {
     let machine = unpacked(COMPLETED);
     machine.run(&preinst("true"));
-    machine.run(&format!(
-        "router-hosts dns prepare --install; test ! -e {JOURNAL}"
-    ));
+    machine.until(&format!("test ! -e {JOURNAL}"));
     until_all_names(&machine);
 
     machine.run("router-hosts dns follow; router-hosts host update tv.lan --comment ours");
@@ -35,9 +33,7 @@ fn an_unfinished_migration_stops_the_upgrade_only_if_the_installed_binary_can_en
     machine.fails(&preinst("true"), &["`true migrate`", "--undo"]);
     machine.run(&preinst("router-hosts"));
 
-    machine.run(&format!(
-        "router-hosts dns prepare --install; test -e {JOURNAL}"
-    ));
+    machine.run(&format!("test -e {JOURNAL}"));
     until_all_names(&machine);
     machine.run(&format!(
         "mv {JOURNAL} /etc/router-hosts/migration/router-gw.json"
@@ -57,6 +53,7 @@ fn an_unfinished_migration_stops_the_upgrade_only_if_the_installed_binary_can_en
 #[test]
 fn a_migrated_line_stays_disabled_when_cloud_init_writes_it_again() {
     let machine = unpacked(COMPLETED);
+    machine.run("systemctl stop router-hosts");
     let line = "192.168.1.80 nas.lan";
     let edit = json!({
         "path": "/etc/hosts",
@@ -65,7 +62,7 @@ fn a_migrated_line_stays_disabled_when_cloud_init_writes_it_again() {
         "after": format!("# moved to router-hosts: {line}\n"),
     });
     let boot = format!(
-        "printf '%s\n' '# manage_etc_hosts' '{line}' >/etc/hosts; router-hosts dns prepare >/dev/null; grep 1.80 /etc/hosts"
+        "printf '%s\n' '# manage_etc_hosts' '{line}' >/etc/hosts; systemctl restart router-hosts-root; grep 1.80 /etc/hosts"
     );
 
     // After a removal of the package, the entries were the user's again.
@@ -89,7 +86,7 @@ fn unpacked(archive: &[u8]) -> Machine {
         "router-hosts cluster init --name attic --address 127.0.0.1:50051 --no-connect
         router-hosts host add nas.lan 192.168.1.8; router-hosts host add tv.lan 192.168.1.7
         router-hosts record add note.lan TXT hello
-        tar -xzf /tmp/archive -C /; systemctl restart dnsmasq; systemctl restart router-hosts",
+        tar -xzf /tmp/archive -C /; systemctl restart dnsmasq; router-hosts config install-service",
     );
     machine.until("router-hosts host list");
     machine

@@ -153,7 +153,7 @@ fn each_printed_command_ends_its_problem_and_deletes_nothing() {
         vacancies,
         third_vote,
         two_confirmations,
-        a_sandbox_and_a_lost_machine,
+        a_new_folder_and_a_lost_machine,
     ];
     thread::scope(|scope| {
         for group in groups {
@@ -167,6 +167,9 @@ fn resolvers(switch: &Switch) {
     let second = node(switch, 12, Some(&first), "--no-connect");
     let both = [&first, &second];
     Printed::of("ResolverUnchecked", "no resolver is checked on n12", &both).ends_it();
+
+    second.run("systemctl stop router-hosts-root");
+    Printed::of("RootServiceStopped", "root service", &both).ends_it();
 
     first.run("router-hosts record add '*.apps.lan' A 10.0.0.6");
     second.run("rm /etc/dnsmasq.d/*; systemctl restart dnsmasq; systemctl restart router-hosts");
@@ -698,16 +701,8 @@ fn two_confirmations(switch: &Switch) {
     first.run("for n in 1 2 3; do router-hosts host get h$n.lan; done");
 }
 
-/// Makes the share read-only for a service without the permission, as `ProtectSystem=strict` does.
-const SANDBOX: &str = r#"cat >/run/sandbox <<'END'
-grep -qsFx 'ReadWritePaths="-/run"' /etc/systemd/system/router-hosts.service.d/vote-folder.conf || mount -o remount,bind,ro /run/nas
-exec "$@"
-END
-sed -i 's,^ExecStart=,&unshare -m sh /run/sandbox ,' /etc/systemd/system/router-hosts.service
-systemctl restart router-hosts"#;
-
 /// Two running nodes get a third vote by the advice of `doctor`. Then the machine with the daily backup is lost.
-fn a_sandbox_and_a_lost_machine(switch: &Switch) {
+fn a_new_folder_and_a_lost_machine(switch: &Switch) {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let share = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
     let mount =
@@ -715,7 +710,7 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
     let first = node(switch, 11, None, "--no-connect");
     let second = node(switch, 12, Some(&first), "--no-connect");
     for machine in [&first, &second] {
-        machine.run(&format!("{mount}; {SANDBOX}"));
+        machine.run(&mount);
     }
     first.fails(
         "router-hosts cluster vote allow /etc",
@@ -728,7 +723,7 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
         let text = first.run(&script::refused(
             "router-hosts cluster vote add /run/nas -f table",
         ));
-        text.contains("Read-only").then(|| text.clone()).ok_or(text)
+        text.contains("cluster vote allow").then(|| text.clone()).ok_or(text)
     });
     let steps = Vec::from_iter(
         printed

@@ -216,8 +216,7 @@ fn a_change_warns_and_each_removal_takes_the_reservations_away() {
     // As after an upgrade: the server was connected before it had the step.
     attic.run(
         r"sed -i '/^\[reservations\]/d' /etc/router-hosts/node.toml
-        sed -i /router-hosts-reservations/d /etc/router-hosts/node.toml /etc/dnsmasq.d/router-hosts-connect.conf \
-            /etc/systemd/system/router-hosts.service.d/resolver.conf
+        sed -i /router-hosts-reservations/d /etc/router-hosts/node.toml /etc/dnsmasq.d/router-hosts-connect.conf
         systemctl restart dnsmasq; systemctl restart router-hosts",
     );
     attic.until("router-hosts host list");
@@ -243,10 +242,7 @@ fn a_change_warns_and_each_removal_takes_the_reservations_away() {
         "router-hosts status",
         "'attic lacks 1 reservation'",
     ));
-    attic.run(&format!(
-        r#"grep -Fx 'ReadWritePaths="-{DIRECTORY}"' /etc/systemd/system/router-hosts.service.d/resolver.conf
-        router-hosts dns connect --apply -f table | grep 'No step is missing'"#
-    ));
+    attic.run("router-hosts dns connect --apply -f table | grep 'No step is missing'");
 
     let pool = lan.asks("attic", 2);
     attic.until("router-hosts lease list | grep device2");

@@ -138,22 +138,20 @@ fn no_query_waits_for_a_port_that_is_closed() {
     // The hook empties the cache, which would answer otherwise.
     let parked = format!("wiki.lan A REFUSED; lan MX REFUSED; backup.lan AAAA NOERROR; {hosts}");
     let inode = || machine.run(&format!("stat -c %i {SERVERS}"));
-    let park = || machine.json("router-hosts dns park")["changed"].clone();
     let before = inode();
     answers(&machine, &running);
-    machine.fails("router-hosts dns park", &["the node runs"]);
+    // A new root service leaves the lines of a running node.
+    machine.run("systemctl restart router-hosts-root");
+    answers(&machine, &running);
 
     machine.run("systemctl stop router-hosts");
     answers(&machine, &parked);
-    assert_eq!(park(), false);
     machine.run("systemctl restart router-hosts");
     answers(&machine, &running);
 
     let kill = "kill -KILL $(cat /run/router-hosts.pid); rm /run/router-hosts.pid";
     machine.run(kill);
-    machine.until("$(sed -n 's/^ExecStopPost=-//p' /etc/systemd/system/router-hosts.service) | grep '^parked'");
     answers(&machine, &parked);
-    assert_eq!(park(), false);
 
     // Another program has the port, and would give a wrong answer.
     machine.run(
@@ -165,13 +163,9 @@ fn no_query_waits_for_a_port_that_is_closed() {
     machine.run("kill $(cat /run/other.pid)");
     answers(&machine, &running);
 
-    // A node that cannot start parks the lines of its last run.
-    machine.run(kill);
-    machine.run(
-        "mv /var/lib/router-hosts/raft/wal /var/lib/wal; touch /var/lib/router-hosts/raft/wal",
-    );
-    machine.until(&format!(
-        "router-hosts serve --config /etc/router-hosts/node.toml || true; grep '#0$' {SERVERS}"
+    // After a power cut, the root service parks the lines of the last run.
+    machine.run(&format!(
+        "systemctl stop router-hosts-root; {kill}; grep '#5300$' {SERVERS}; systemctl restart router-hosts-root"
     ));
     answers(&machine, &parked);
     assert_eq!(inode(), before);

@@ -91,8 +91,10 @@ fn a_pi_hole_in_a_container_loads_the_line_of_a_new_wildcard_also_without_an_eng
             "{program} cluster init --entries follow; {program} record add '*.apps.lan' A 10.0.0.9"
         ));
         host.until(&format!(
-            "grep -rF '*a.apps.lan' {PROJECT}/etc-pihole/router-hosts && {program} dns edits"
+            "grep 'apps.lan/fallback' {PROJECT}/etc-pihole/lines.router-hosts"
         ));
+        // The job has this lock until Pi-hole has loaded the line.
+        host.in_project("for directory in /etc/router-hosts router-hosts/data; do [ ! -d $directory ] || flock -s $directory true; done");
         host.in_project(stop);
         answers(&switch, &host.address, "other.apps.lan", "10.0.0.9");
     }

@@ -93,7 +93,7 @@ fn kept_records_answer_after_a_boot_of_openwrt_until_the_node_runs() {
         /etc/init.d/router-hosts stop
         rm -r /tmp/hosts/* /var/run/router-hosts-names
         /etc/init.d/router-hosts-names boot
-        router-hosts dns park
+        /etc/init.d/router-hosts-root restart
         /etc/init.d/dnsmasq start"
     ));
     let answers = "dig @127.0.0.1 +short mail.lan TXT post.lan MX _imap._tcp.lan SRV www.lan CNAME a.new.lan A";

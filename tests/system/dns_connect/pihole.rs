@@ -80,8 +80,7 @@ fn pi_hole_restarts_itself_and_keeps_the_lines_of_its_user() {
     ));
     // The next start takes this permission from all other users.
     assert_eq!(machine.run("stat -c %a /etc/pihole/dhcp.leases"), "644\n");
-    let group = "grep -rx SupplementaryGroups=pihole /etc/systemd/system/router-hosts.service.d";
-    machine.run(&format!("{group}; {UNDO}; ! {group}"));
+    machine.run(UNDO);
 
     let read_only = |from: bool| {
         format!(

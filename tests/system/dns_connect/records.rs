@@ -17,13 +17,7 @@ fn records_pass_the_rebind_protection_in_the_permitted_domains() {
     machine.until("dig @127.0.0.1 +short a.old.example.com | grep -x 10.0.0.1");
     machine.until("dig @127.0.0.1 +short a.films.example.org | grep -x 192.168.1.7");
     assert_eq!(machine.run(&format!("stat -c %a {SERVERS}")), "644\n");
-    has(
-        &machine.run(FILES),
-        &[
-            &format!("ReadWritePaths=-{SERVERS}"),
-            "rebind-domain-ok=/lan/",
-        ],
-    );
+    has(&machine.run(FILES), &["rebind-domain-ok=/lan/"]);
     serves_wildcards(&machine);
 
     let added = machine.run("router-hosts record add '*.new.example.com' A 10.0.0.2");

@@ -98,9 +98,9 @@ fn with_edited_entries() -> Machine {
     machine.until("router-hosts host get nas.lan -f json | grep resolver:movable");
     machine.run("router-hosts host update nas.lan --ip 10.0.0.28 --move");
     machine.until("grep '^#.*nas.lan' /etc/dnsmasq.conf");
+    machine.pause_job();
     machine.run(
-        "systemctl stop router-hosts-edits
-        router-hosts host update pc.lan --ip 10.0.0.25 --move; router-hosts host delete old.lan --move
+        "router-hosts host update pc.lan --ip 10.0.0.25 --move; router-hosts host delete old.lan --move
         router-hosts host add tv.lan 10.0.0.7; router-hosts record add memo.lan TXT x
         router-hosts record add '*.apps.lan' A 10.0.0.9",
     );

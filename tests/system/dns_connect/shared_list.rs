@@ -40,6 +40,10 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
     );
     assert!(!printed.contains("warning"), "{printed}");
     machine.run("grep shared-by /etc/pihole/hosts/custom.list");
+    machine.denies_node(
+        "read:/etc/pihole/pihole.toml write:/etc/pihole/pihole.toml write:/etc/pihole/lines.router-hosts create:/etc/pihole
+        signal:pihole-FTL",
+    );
     assert_eq!(
         machine.json("router-hosts dns follow --if-not-exists")["changed"],
         false

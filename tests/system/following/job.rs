@@ -14,6 +14,8 @@ const ENTRIES: &str = "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan \
 
 const HOME: &str = "/etc/dnsmasq.d/home.conf";
 
+const ROOT_SERVICE: &str = "$(cat /run/router-hosts-root.pid)";
+
 /// Prints the disabled lines of its input files.
 const DISABLED: &str = r"sed -n 's/^#\(.*\) # router-hosts [0-9]*: .*/\1/p'";
 
@@ -65,7 +67,7 @@ fn a_moved_wildcard_is_answered_without_the_node_and_after_leaving(resolver: Res
     a.until("router-hosts host list");
     a.run("router-hosts cluster leave --keep-names --force --yes");
     assert_eq!(addresses(&a, names), expected);
-    a.run("test ! -e /etc/systemd/system/router-hosts-edits.service -a ! -e /etc/router-hosts/edits.json");
+    a.run("test ! -e /etc/systemd/system/router-hosts-root.service -a ! -e /etc/router-hosts/edits.json");
 }
 
 #[test]
@@ -108,11 +110,13 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     until_no_problem(&a, "FOLLOW_OLD_COPY");
 
     // The old settings also lack the fallback line, and the old hosts file has Debian's line again.
-    a.run("sleep 4; systemctl stop router-hosts-edits; sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
+    a.run("sleep 4");
+    a.pause_job();
+    a.run("sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
     a.run(old_hosts);
     deploy(&a, old_options);
     until_problem(&a, "FOLLOW_OUTDATED", "only just loaded");
-    a.run("systemctl restart router-hosts-edits");
+    a.resume_job();
     until_problem(&a, "FOLLOW_OLD_COPY", "enable it or type it again");
     until_addresses(&a, names, "10.0.0.17 10.0.0.19");
     let log = a.run("cat /var/lib/log");
@@ -167,7 +171,10 @@ fn fails_once(machine: &Machine, reason: &str) {
     until_problem(machine, "FOLLOW_OUTDATED", reason);
     assert_eq!(machine.run(&format!("cat {HOME}")), original);
     assert_eq!(addresses(machine, "tv.lan"), "10.0.0.8");
-    machine.run("router-hosts dns edits");
+    // The job makes a round at each start.
+    machine.run("rm /etc/router-hosts/edits.json; systemctl restart router-hosts-root");
+    machine.until("test -e /etc/router-hosts/edits.json");
+    machine.until_job_rests();
     assert_eq!(machine.restarts(), "dnsmasq dnsmasq");
 }
 
@@ -254,15 +261,18 @@ fn the_job_lets_pi_hole_end_its_own_restart_first() {
     let lines = r#"pihole-FTL --config misc.dnsmasq_lines '["host-record=nas.lan,10.0.0.7"]'"#;
     pihole::install(&a, lines);
     form_and_follow(&a, "nas.lan");
-    a.run("systemctl stop router-hosts-edits; router-hosts host update nas.lan --ip 10.0.0.17 --move --wait");
+    a.pause_job();
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move --wait");
     until_problem(&a, "FOLLOW_OUTDATED", "nas.lan");
 
     // One start is for the user's edit, and one for that of the job.
     a.run(
         r#": >/var/lib/pihole/log
-        pihole-FTL --config dns.cnameRecords '["video.lan,tv.lan"]'; router-hosts dns edits"#,
+        pihole-FTL --config dns.cnameRecords '["video.lan,tv.lan"]'"#,
     );
-    a.until("router-hosts dns edits; ! grep 10.0.0.7 /etc/pihole/pihole.toml");
+    a.resume_job();
+    a.until("! grep 10.0.0.7 /etc/pihole/pihole.toml");
+    a.until_job_rests();
     until_addresses(&a, "nas.lan", "10.0.0.17");
     assert_eq!(
         a.run("grep -c 'started, version' /var/lib/pihole/log"),
@@ -303,32 +313,39 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
     a.run("for n in $(seq 40); do echo cname=c$n.lan,h$n.lan; echo address=/h$n.lan/10.0.1.$n; done >/etc/dnsmasq.d/names");
     deploy(&a, "addn-hosts=/etc/names");
     form_and_follow(&a, "h1.lan");
-    a.run("systemctl stop router-hosts-edits");
 
     let mut number = 0;
     for call in ["fsync", "wait4"] {
         for count in 1.. {
             number += 1;
             let new = format!("10.0.2.{number}");
+            a.pause_job();
             a.run(&format!(
                 "router-hosts host update h{number}.lan --ip {new} --move --wait"
             ));
-            // A run does nothing until the node has listed the entries as outdated.
-            a.until(&format!(
-                "rm -f /run/killed
-                strace -o /dev/null -e inject={call}:signal=KILL:when={count} router-hosts dns edits || touch /run/killed
-                [ -e /run/killed ] || {DISABLED} /etc/names | grep -w h{number}"
+            // The job runs in the first thread of the root service, which is the only one that strace follows.
+            a.run(&format!(
+                "strace -o /run/calls -e trace={call} -e inject={call}:signal=KILL:when={count} -p {ROOT_SERVICE} >/dev/null 2>&1 &
+                echo $! >/run/strace.pid"
             ));
-            let was_killed = !a.run("find /run -maxdepth 1 -name killed").is_empty();
-            a.run("dnsmasq --test -7 /etc/dnsmasq.d");
+            a.until(&format!("grep 'TracerPid:.[1-9]' /proc/{ROOT_SERVICE}/status"));
+            a.resume_job();
+            let has_line = format!(
+                "grep 'h{number}.lan/fallback.*/{new}$' /etc/dnsmasq.d/router-hosts-connect.conf"
+            );
+            a.until(&format!("grep killed /run/calls || {has_line}"));
+            a.until_job_rests();
+            a.run("kill $(cat /run/strace.pid) || true");
+            a.until("test ! -e /proc/$(cat /run/strace.pid)/exe");
+            let was_killed = a.run("cat /run/calls").contains("killed by SIGKILL");
+            a.run("dnsmasq --test -7 /etc/dnsmasq.d; systemctl restart router-hosts-root");
 
             let names = format!("h{number}.lan c{number}.lan www.h{number}.lan");
             a.until(&format!(
-                "router-hosts dns edits; [ $(dig @127.0.0.1 +short {names} | grep -v lan | tee /dev/stderr | tr '\n' ,) = {new},{new},{new}, ]"
+                "[ $(dig @127.0.0.1 +short {names} | grep -v lan | tee /dev/stderr | tr '\n' ,) = {new},{new},{new}, ]"
             ));
-            a.until(&format!(
-                "router-hosts dns edits; grep 'h{number}.lan/fallback.*/{new}$' /etc/dnsmasq.d/router-hosts-connect.conf"
-            ));
+            a.until(&has_line);
+            a.until_job_rests();
             let disabled = a.run(&format!("{DISABLED} /etc/names /etc/dnsmasq.d/names"));
             assert_eq!(disabled.lines().count(), 3 * number, "{call} {count}");
             if !was_killed {
@@ -348,16 +365,18 @@ fn after_a_kill_a_failed_restart_takes_the_entries_and_the_lines_back() {
     let files = format!("cat {HOME} /etc/dnsmasq.d/router-hosts-connect.conf");
     let original = a.run(&files);
     a.run(
-        r#"systemctl stop router-hosts-edits; echo /fallback. >/run/dnsmasq-rejects
+        r#"echo /fallback. >/run/dnsmasq-rejects
         cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
         printf '%s\n' '#!/bin/sh' '[ $1 != restart ] || ! mkdir /run/killed || exec kill -9 $PPID' 'exec stub "$@"' >/run/tools/systemctl
         chmod +x /run/tools/systemctl
         router-hosts host update apps.lan --ip 10.0.0.19 --move"#,
     );
-    a.until("router-hosts dns edits || true; test -e /run/killed");
+    a.until("test -e /run/killed");
     assert_ne!(a.run(&files), original);
 
-    a.run("router-hosts dns edits");
+    a.run("systemctl restart router-hosts-root");
+    a.until("grep 'taken back' /var/lib/log");
+    a.until_job_rests();
     assert_eq!(a.run(&files), original);
     assert_eq!(addresses(&a, "tv.lan"), "10.0.0.8");
 }
@@ -369,17 +388,14 @@ fn a_change_is_repeated_if_the_resolver_crashes_with_its_earlier_files_too() {
     deploy(&a, ENTRIES);
     form_and_follow(&a, "apps.lan");
     a.run(
-        r#"systemctl stop router-hosts-edits
-        cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
+        r#"cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
         printf '%s\n' '#!/bin/sh' '[ $1 = restart ] && mkdir /run/failed || exec stub "$@"' \
             '(sleep 3; stub stop dnsmasq; sleep 2; stub restart dnsmasq) >/dev/null 2>&1 & exit 1' >/run/tools/systemctl
         chmod +x /run/tools/systemctl
         router-hosts host update apps.lan --ip 10.0.0.19 --move"#,
     );
-    a.until(&format!(
-        "router-hosts dns edits 2>>/run/log; {DISABLED} {HOME} | grep apps.lan"
-    ));
-    a.run("grep 'taken back' /run/log");
+    a.until("grep 'taken back' /var/lib/log");
+    a.until(&format!("{DISABLED} {HOME} | grep apps.lan"));
     until_addresses(&a, "apps.lan", "10.0.0.19");
 }
 
@@ -397,12 +413,12 @@ fn a_pi_hole_that_does_not_start_gets_its_files_back() {
     form_and_follow(&a, "apps.lan");
     let files = "pihole-FTL --config misc.dnsmasq_lines; cat /etc/pihole/lines.router-hosts";
     let original = a.run(files);
-    a.run("systemctl stop router-hosts-edits; router-hosts host update apps.lan --ip 10.0.0.19 --move");
+    a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
 
     // The job waits 60 s for a start. A second such wait would exceed that of the test.
-    a.run("(until grep -q 'taken back' /run/log; do router-hosts dns edits >/run/log 2>&1; done; touch /run/done) >/dev/null 2>&1 &");
     a.until("! dig @127.0.0.1 +time=1 +tries=1 tv.lan");
-    a.until("test -e /run/done");
+    a.until("grep 'taken back' /var/lib/log");
+    a.until_job_rests();
     assert_eq!(a.run(files), original);
     assert_eq!(addresses(&a, "tv.lan"), "10.0.0.8");
     until_problem(&a, "FOLLOW_OUTDATED", "has not opened its DNS port");
@@ -461,7 +477,7 @@ fn pi_hole_loses_a_moved_line_beside_its_shared_list() {
 }
 
 #[test]
-fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
+fn on_openwrt_the_job_waits_for_luci() {
     let switch = Switch::boot();
     let a = machine(&switch, "a", 11);
     a.run(OPENWRT);
@@ -548,7 +564,7 @@ fn a_boot_with_cloud_init_does_not_bring_a_moved_entry_back() {
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
     until_disabled(&a, "nas.lan");
 
-    a.run("systemctl stop router-hosts; cp /run/template /etc/hosts; router-hosts dns prepare");
+    a.run("systemctl stop router-hosts; cp /run/template /etc/hosts; systemctl restart router-hosts-root");
     assert_eq!(
         a.run(&format!("{DISABLED} /etc/hosts")),
         "10.0.0.7 nas.lan\n"

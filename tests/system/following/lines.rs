@@ -52,7 +52,7 @@ fn a_deleted_wildcard_leaves_no_line_that_hides_the_next_entry() {
     a.until(&format!(
         "[ \"$(cat {LINES})\" = \"$(cat <<'END'\n{connected}END\n)\" ]"
     ));
-    a.until("router-hosts dns edits");
+    a.until_job_rests();
     answers_a_wildcard_that_is_typed_without_the_node(&a);
 }
 
@@ -66,12 +66,16 @@ fn a_line_that_is_due_without_a_quorum_needs_no_command() {
     allow_edits(&a, "nas.lan");
     a.until("router-hosts status -f json | grep -c learner | grep -x 0");
 
-    a.run("systemctl stop router-hosts-edits; router-hosts record add '*.dev.lan' A 10.0.0.9");
+    a.pause_job();
+    a.run("router-hosts record add '*.dev.lan' A 10.0.0.9");
     b.run("systemctl stop router-hosts");
-    a.run(&format!("router-hosts dns edits; ! grep dev.lan {LINES}"));
-    a.run(r#"grep '"leaves_lines":false' /etc/router-hosts/edits.json"#);
+    a.until("router-hosts status -f table | grep -i 'no quorum'");
+    a.resume_job();
+    // The job makes a round at each start.
+    a.run("rm /etc/router-hosts/edits.json; systemctl restart router-hosts-root");
+    a.until(r#"grep '"leaves_lines":false' /etc/router-hosts/edits.json"#);
+    a.run(&format!("! grep dev.lan {LINES}"));
 
-    a.run("systemctl restart router-hosts-edits");
     b.run("systemctl restart router-hosts");
     a.until(&format!("grep -F '*.dev.lan' {LINES}"));
 }
@@ -139,12 +143,12 @@ fn unbound_gets_a_zone_for_a_private_name_that_local_data_cannot_hold() {
     changes_without_a_command(&a, "record add '*.apps.lan' A 10.0.0.9");
     let names = "apps.lan wiki.apps.lan nas.lan";
     until_addresses(&a, names, "10.0.0.8 10.0.0.9 10.0.0.7");
-    a.until("router-hosts dns edits");
+    a.until_job_rests();
     a.run("router-hosts record add www.internal CNAME nowhere.example.org");
     a.until("dig @127.0.0.1 +short www.internal CNAME | grep nowhere");
 
     // A zone for these would compete with that of the user, or hide public names.
-    a.until("router-hosts dns edits");
+    a.until_job_rests();
     a.run(
         "router-hosts record add www.lan CNAME nowhere.example.org
         router-hosts record add www.example.com CNAME nowhere.example.org",

@@ -76,7 +76,8 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
 
     // The machine returns after a deletion, and its job is late.
     b.until("router-hosts host get nas.lan | grep resolver:movable");
-    a.run("systemctl stop router-hosts-edits; systemctl stop router-hosts");
+    a.pause_job();
+    a.run("systemctl stop router-hosts");
     until_holder(&b);
     b.until("router-hosts host delete nas.lan --move");
     a.run("systemctl restart router-hosts");
@@ -85,7 +86,7 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
         "for second in $(seq 8); do ! ip -4 address | grep {VIP} || exit 1; sleep 1; done"
     ));
     assert_eq!(addresses(&a, "nas.lan"), "10.0.0.7");
-    a.run("systemctl restart router-hosts-edits");
+    a.resume_job();
     until_holder(&a);
     assert_eq!(addresses(&a, "nas.lan"), "");
 
@@ -135,15 +136,12 @@ fn without_a_preference_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_ho
     });
 }
 
-/// Whether the node has the key. Its job is installed just then.
+/// Whether the node has the key.
 #[track_caller]
 pub(super) fn allows_edits(machine: &Machine) -> bool {
-    let has_key = machine
+    machine
         .run("cat /etc/router-hosts/node.toml")
-        .contains("\nallow_edits = true");
-    let units = machine.run("ls /etc/systemd/system");
-    assert_eq!(units.contains("router-hosts-edits"), has_key, "{units}");
-    has_key
+        .contains("\nallow_edits = true")
 }
 
 #[track_caller]

@@ -15,8 +15,12 @@ fn a_name_that_a_release_has_moved_stays_moved_and_a_removal_keeps_it() {
     attic.run(
         "cd /tmp; tar -xzf archive ./moved; find moved -name .empty -delete; chmod -R go= moved/attic
         cp -R moved/etc/. /etc; mv moved/attic/data /var/lib/router-hosts; mv moved/attic /etc/router-hosts
-        for unit in dnsmasq router-hosts router-hosts-edits; do systemctl restart $unit; done",
+        systemctl restart dnsmasq; ls /etc/systemd/system/router-hosts-edits.service /etc/systemd/system/router-hosts.service.d/*",
     );
+    attic.restarts();
+    attic.run("router-hosts config install-service; cd /etc/systemd/system; test ! -e router-hosts-edits.service -a ! -e router-hosts.service.d");
+    assert_eq!(attic.restarts(), "router-hosts");
+    attic.denies_node("write:/etc/dnsmasq.d/home.conf signal:dnsmasq");
     let names = "nas.lan files.lan tv.lan";
     let moved = "10.0.0.17 10.0.0.17 10.0.0.8";
     until_addresses(&attic, names, moved);

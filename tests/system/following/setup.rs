@@ -156,27 +156,6 @@ fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host
     until_sound();
 }
 
-#[test]
-fn only_a_following_node_may_read_home_directories_also_after_an_upgrade() {
-    let switch = Switch::boot();
-    let a = with_dnsmasq(&switch, "a", 11);
-    let drop_in = "/etc/systemd/system/router-hosts.service.d/following.conf";
-    let is_installed = format!("grep -x ProtectHome=read-only {drop_in}");
-    let prepare = "router-hosts dns prepare --install";
-    form(&a, &[]);
-    a.run(&format!("{prepare}; test ! -e {drop_in}"));
-    a.run(&format!(
-        "router-hosts dns follow --entries read-only; {is_installed}"
-    ));
-    a.run(&format!("rm {drop_in}; {prepare}; {is_installed}"));
-    a.run(&format!(
-        "router-hosts dns follow --off; test ! -e {drop_in}"
-    ));
-    a.run(&format!(
-        "router-hosts dns follow --entries read-only; router-hosts cluster leave --yes; test ! -e {drop_in}"
-    ));
-}
-
 /// The command with which a machine joins the cluster of `member`, by an invitation with these `flags`.
 pub(super) fn join(member: &Machine, flags: &str) -> String {
     let token = member.json(&format!("router-hosts invite {flags}"))["token"].take();

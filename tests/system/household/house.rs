@@ -244,4 +244,4 @@ fn package(script: &str, action: &str) -> String {
 }
 
 /// Without the package, these units do not start.
-const PACKAGE_UNITS: &str = "/var/lib/broken/router-hosts /var/lib/broken/router-hosts-vip";
+const PACKAGE_UNITS: &str = "/var/lib/broken/router-hosts /var/lib/broken/router-hosts-root /var/lib/broken/router-hosts-vip";

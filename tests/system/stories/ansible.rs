@@ -95,7 +95,7 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
     attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver=attic");
     cellar.run("! sudo grep allow_edits /etc/router-hosts/node.toml");
     if follows {
-        attic.run("systemctl is-active router-hosts-edits");
+        attic.run("systemctl is-active router-hosts-root");
         return;
     }
     attic.run("! sudo grep allow_edits /etc/router-hosts/node.toml");

@@ -80,18 +80,21 @@ fn lose_the_node(lan: &Lan, attic: &mut Debian<'_>) {
     until_earlier_answers(lan);
     attic.run("sudo systemctl enable --now router-hosts");
 
-    for (damage, repair) in [
+    // Without its binary, the root service cannot start after a power cut.
+    for (damage, repair, power_cuts) in [
         (
             "sudo mv /usr/bin/router-hosts /root/",
             "sudo mv /root/router-hosts /usr/bin/",
+            &[false][..],
         ),
         (
             "sudo cp /var/lib/router-hosts/raft/IDENTITY /root/; echo damaged | sudo tee /var/lib/router-hosts/raft/IDENTITY",
             "sudo cp /root/IDENTITY /var/lib/router-hosts/raft/",
+            &[false, true],
         ),
     ] {
         // In both cases, the node has no time to park its routes.
-        for is_power_cut in [false, true] {
+        for &is_power_cut in power_cuts {
             attic.until(ASKS_NODE);
             attic.run(damage);
             if is_power_cut {

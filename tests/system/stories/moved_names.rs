@@ -75,7 +75,7 @@ fn upgrade_and_allow_edits(home: &mut Home<'_>) {
         until_redundant(machine);
     }
     // The job restarts dnsmasq for this line.
-    attic.until(r"sudo journalctl -b -u router-hosts-edits | grep 'renewed.*lab\.lan'");
+    attic.until(r"sudo journalctl -b -u router-hosts-root | grep 'renewed.*lab\.lan'");
     cellar.fails(&format!("{UPDATE_NAS} -f json"), &["FOLLOWED_NAME"]);
 }
 
@@ -235,7 +235,7 @@ fn restore_old_settings(home: &mut Home<'_>) {
     home.until_last_edits();
     home.rest();
 
-    let journal = home.attic.run("sudo journalctl -b -u router-hosts-edits");
+    let journal = home.attic.run("sudo journalctl -b -u router-hosts-root");
     assert!(!journal.contains("taken back"), "{journal}");
     let seconds = seconds_with_old_answer(&at_vip, restored, "192.168.1.61");
     eprintln!("the virtual IP has given the old address for {seconds:.2} s after the restore");
@@ -304,7 +304,7 @@ impl Drop for Home<'_> {
         }
         for machine in [&self.attic, &self.cellar] {
             let journal =
-                "sudo journalctl -b -n 60 -o short-precise -u router-hosts -u router-hosts-edits";
+                "sudo journalctl -b -n 60 -o short-precise -u router-hosts -u router-hosts-root";
             eprintln!("{}", machine.run(journal));
         }
     }

@@ -54,13 +54,10 @@ fn one_line_installs_and_upgrades_and_the_names_outlast_each_boot() {
         machine.run("sudo systemctl enable --now router-hosts");
     }
 
-    // A node of an earlier version has no units for the boot, and the status has the remedy.
-    attic.run(&format!("{AS_EARLIER_VERSION}; sudo cloud-init single --name update_etc_hosts; sudo systemctl restart dnsmasq"));
+    // cloud-init can also run without a boot. The next start of the node repairs the file.
+    attic.run("sudo systemctl stop router-hosts; sudo cloud-init single --name update_etc_hosts; sudo systemctl restart dnsmasq");
     lan.until_answer(&[ATTIC], "printer.lan", "192.168.1.4");
-    attic.until(
-        "sudo router-hosts status -f json | grep 'gives devices 127.0.1.1.*dns connect --apply'",
-    );
-    attic.run("sudo router-hosts dns connect --apply");
+    attic.run("sudo systemctl start router-hosts");
     until_names(&lan, &[ATTIC]);
 
     // The template is still the home of a followed name.
@@ -73,7 +70,6 @@ fn one_line_installs_and_upgrades_and_the_names_outlast_each_boot() {
     until_names(&lan, &[ATTIC, CELLAR, VIP]);
     lan.until_answer(&[ATTIC, CELLAR], "radio.lan", "192.168.1.6");
 
-    cellar.run(AS_EARLIER_VERSION);
     upgrade(&attic, &cellar);
     until_names(&lan, &[ATTIC, CELLAR, VIP]);
 }
@@ -149,7 +145,7 @@ fn upgrade(attic: &Debian<'_>, cellar: &Debian<'_>) {
             "100.0.1\n"
         );
         assert_ne!(machine.run(run_id), before);
-        machine.run("systemctl is-enabled router-hosts-boot");
+        machine.run("systemctl is-enabled router-hosts-root");
         until_redundant(machine);
     }
 }
@@ -218,11 +214,6 @@ const RELEASE_VARIABLE: &str = "ROUTER_HOSTS_RELEASE";
 const URL: &str = "http://192.168.1.11";
 const TEMPLATE: &str = "/etc/cloud/templates/hosts.debian.tmpl";
 const PERMIT_VRRP: &str = "sudo ufw allow to 224.0.0.18";
-
-const AS_EARLIER_VERSION: &str = "cd /etc/systemd/system
-    sudo systemctl disable router-hosts-boot router-hosts-early
-    sudo rm router-hosts-boot.service router-hosts-early.service router-hosts.service.d/generated-hosts.conf
-    sudo systemctl daemon-reload";
 
 /// The only source is the boot partition, so cloud-init asks no metadata server. Network and disk belong to the test.
 const CLOUD_SETTINGS: &str = "datasource_list: [ NoCloud, None ]

@@ -80,6 +80,16 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
         until_own_entries(&lan);
     }
 
+    chapter("rights of the nodes");
+    attic.denies_node(&format!(
+        "{ON_DEBIAN} write:{DNSMASQ_ENTRIES} write:/etc/dnsmasq.router-hosts create:/etc/dnsmasq.d
+        create:/etc/router-hosts-reservations create:/run/router-hosts-leases signal:dnsmasq"
+    ));
+    cellar.denies_node(&format!(
+        "{ON_DEBIAN} write:{UNBOUND_ENTRIES} write:/etc/unbound/router-hosts/local-data.conf create:/etc/unbound/router-hosts
+        connect:/run/unbound.ctl signal:unbound"
+    ));
+
     chapter("power cut of the holder");
     let (holder, standby) = holder_first(&mut attic, &mut cellar);
     cut_power_and_read_journal(&lan, holder, standby);
@@ -91,7 +101,7 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
     holder.run("sudo router-hosts record add '*.media.lan' A 192.168.1.6");
     if first_package.is_none() {
         // The job restarts a followed dnsmasq for the fallback line of a new wildcard.
-        attic.until(r"sudo journalctl -b -u router-hosts-edits | grep 'renewed.*media\.lan'");
+        attic.until(r"sudo journalctl -b -u router-hosts-root | grep 'renewed.*media\.lan'");
     }
     for servers in [ATTIC, CELLAR, VIP] {
         lan.until_answer(&servers, "tv.lan", "192.168.1.7");
@@ -100,8 +110,8 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
     }
     for machine in [&attic, &cellar] {
         let restarts =
-            machine.run("systemctl show --value -p NRestarts router-hosts router-hosts-vip");
-        assert_eq!(restarts, "0\n\n0\n", "a service has failed since the boot");
+            machine.run("systemctl show --value -p NRestarts router-hosts router-hosts-root router-hosts-vip");
+        assert_eq!(restarts, "0\n\n0\n\n0\n", "a service has failed since the boot");
     }
 
     chapter("removal");
@@ -174,10 +184,14 @@ fn open_unbound(machine: &Debian<'_>, settings: &[&str]) {
     machine.run("sudo systemctl restart unbound");
 }
 
-/// Installs the package under test, and checks that both services run its binary.
+/// Installs the package under test, and checks that all services run its binary, and that the resolver has not restarted.
 fn upgrade(machine: &Debian<'_>) {
+    let resolver_run = "systemctl show -p InvocationID dnsmasq unbound";
+    let before = machine.run(resolver_run);
     machine.install_router_hosts();
-    for unit in ["router-hosts", "router-hosts-vip"] {
+    assert_eq!(machine.run(resolver_run), before);
+    machine.run("systemctl is-enabled router-hosts-root; test ! -e /etc/systemd/system/router-hosts.service.d");
+    for unit in ["router-hosts", "router-hosts-root", "router-hosts-vip"] {
         machine.run(&format!(
             "sudo test /proc/$(systemctl show --value -p MainPID {unit})/exe -ef /usr/bin/router-hosts"
         ));
@@ -274,6 +288,11 @@ const VIP: [&str; 2] = ["192.168.1.53", "fd00::53"];
 
 const DNSMASQ_ENTRIES: &str = "/etc/dnsmasq.d/names.conf";
 const UNBOUND_ENTRIES: &str = "/etc/unbound/unbound.conf.d/names.conf";
+
+/// Further rights that no node has on these machines.
+const ON_DEBIAN: &str = "read:/etc/sudoers.d/owner read:/home/owner/.profile read:/var/lib/router-hosts-root
+    write:/usr/bin/router-hosts write:/etc/router-hosts/vip.toml create:/etc/sudoers.d create:/run/router-hosts-vip create:/tmp
+    connect:/run/systemd/private signal:keepalived";
 
 const VIP_ADD: &str = "sudo router-hosts vip add 192.168.1.53 --ipv6 fd00::53";
 

@@ -40,6 +40,11 @@ exit"#;
 
 const PATH: &str = "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin";
 
+/// The rights that no node has on any machine.
+const ROOT_ONLY: &str = "read:/etc/shadow read:/etc/router-hosts/client/key.pem
+    write:/etc/passwd write:/etc/hosts write:/etc/router-hosts/node.toml write:/etc/router-hosts/client.toml
+    create:/etc create:/etc/router-hosts create:/etc/systemd/system create:/run create:/run/router-hosts-root";
+
 const NAMESPACES: [&str; 6] = [
     "--mount",
     "--net",
@@ -227,6 +232,46 @@ impl Machine {
         let listed =
             self.run("touch /var/lib/restarts; cat /var/lib/restarts; rm /var/lib/restarts");
         listed.trim().replace('\n', " ")
+    }
+
+    /// Keeps the job of the root service from changing the resolver, as a running command does.
+    #[track_caller]
+    pub(crate) fn pause_job(&self) {
+        self.run(
+            "setsid flock -s /etc/router-hosts sh -c 'touch /run/paused; while [ -e /run/paused ]; do sleep 0.05; done' >/dev/null 2>&1 &",
+        );
+        self.until("test -e /run/paused");
+    }
+
+    /// Ends [`Self::pause_job`].
+    #[track_caller]
+    pub(crate) fn resume_job(&self) {
+        self.run("rm /run/paused");
+    }
+
+    /// Waits until the job has ended the change that it has begun.
+    #[track_caller]
+    pub(crate) fn until_job_rests(&self) {
+        self.run("flock -s /etc/router-hosts true");
+    }
+
+    /// Fails if the running node has one of these rights, or one of [`ROOT_ONLY`]. rights.sh explains the words.
+    #[track_caller]
+    pub(crate) fn denies_node(&self, probes: &str) {
+        self.denies_node_only(&format!("{ROOT_ONLY} {probes}"));
+    }
+
+    /// As [`Self::denies_node`], without the usual files of a machine.
+    #[track_caller]
+    pub(crate) fn denies_node_only(&self, probes: &str) {
+        let sudo = match self.login {
+            Login::Root => "",
+            Login::Debian(_) => "sudo",
+        };
+        let script = include_str!("rights.sh");
+        let probes = probes.replace('\n', " ");
+        let printed = self.run(&format!("{sudo} sh -s {probes} <<'END'\n{script}END"));
+        eprint!("{printed}");
     }
 
     fn log(&self) -> String {
