@@ -54,7 +54,11 @@ initial = [{{ id = 1, name = "attic", address = "127.0.0.1:50051" }}]
 cert = "/etc/keys/cert.pem"
 key = "/etc/keys/key.pem"
 ca = "/etc/keys/ca.pem"
-END"#
+[[hooks.on_alarm]]
+name = "private"
+command = "/etc/router-hosts/alarm.sh loud"
+END
+        echo true >/etc/router-hosts/alarm.sh; chmod 700 /etc/router-hosts/alarm.sh"#
     ));
     let install = "router-hosts config install-service";
     machine.fails(install, &["cannot read /etc/keys/cert.pem", "copy the file"]);
@@ -64,7 +68,8 @@ END"#
     ));
     machine.until("router-hosts -c /run/disk/first/client.toml host add nas.lan 10.0.0.7");
     machine.until("grep nas.lan /etc/hosts");
-    machine.denies_node_only("write:/etc/hosts write:/etc/router-hosts/ca.pem create:/etc/router-hosts");
+    machine.run("setpriv --reuid router-hosts --regid router-hosts --clear-groups sh /etc/router-hosts/alarm.sh");
+    machine.denies_node_only("write:/etc/hosts write:/etc/router-hosts/alarm.sh write:/etc/router-hosts/ca.pem create:/etc/router-hosts");
 }
 
 #[test]

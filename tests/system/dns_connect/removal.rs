@@ -86,7 +86,7 @@ fn a_removed_deb_leaves_the_names_and_the_next_installation_takes_them_over() {
 
 const PURGE: &str = include_str!("../../../dist/purge.sh");
 
-/// A followed dnsmasq with three hosts. Its job is stopped after the first edit, so the other two entries are only outdated.
+/// A followed dnsmasq with three hosts. Its job is paused after the first edit, so the other two entries are only outdated.
 fn with_edited_entries() -> Machine {
     let machine = moving_in::with_dnsmasq(
         "local=/lan/ host-record=nas.lan,10.0.0.8 host-record=pc.lan,10.0.0.5 host-record=old.lan,10.0.0.4 host-record=own.lan,10.0.0.3",
@@ -134,6 +134,7 @@ fn a_purge_keeps_the_current_names_and_brings_no_old_address_back() {
 fn what_is_edited_while_the_package_is_removed_counts_after_the_next_installation() {
     let machine = with_edited_entries();
     debian(&machine, "remove");
+    machine.resume_job();
     machine.run("sed -i s/10.0.0.7/10.0.0.17/ /etc/hosts.local-names");
     debian(&machine, "configure");
     machine.until("router-hosts host get tv.lan | grep 10.0.0.17");

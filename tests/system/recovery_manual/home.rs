@@ -227,7 +227,8 @@ impl Home {
     /// Starts lost machines again. Their nodes must stop with status 64, keep their hosts files, and get no new hosts.
     #[track_caller]
     pub(super) fn assert_stop_on_return(&self, names: &[&str]) {
-        let serve = "router-hosts serve --config /etc/router-hosts/node.toml";
+        let serve = "setpriv --reuid router-hosts --regid router-hosts --clear-groups \
+            router-hosts serve --config /etc/router-hosts/node.toml --root-service";
         for name in names {
             self.machine(name).run(&format!(
                 "ip link set eth0 up; ({serve} || echo $? >/run/status) >>/var/lib/log 2>&1 &"

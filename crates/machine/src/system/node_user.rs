@@ -3,7 +3,7 @@
 //! | Owner | Files |
 //! |---|---|
 //! | the node | the data directory, `node.ticket/`, `node.own/`, and the key of an external certificate |
-//! | root; the node's group reads them | the directory of the configuration, `node.toml`, certificates, logins of AdGuard Home |
+//! | root; the node's group reads them | the directory of the configuration, `node.toml`, certificates, logins of AdGuard Home, scripts of alarm hooks |
 //! | only root | the key of root's client, and all files of resolvers |
 
 use super::{Service, files, run};
@@ -11,6 +11,7 @@ use client::client_files::unusable;
 use node_config::config::{self, Config};
 use node_config::data_dir::{ENTRIES, members_file, own_directory, ticket_directory};
 use node_config::owner::AsOwner;
+use publish::hooks::Action;
 use reports::failure::{Failure, chain, reasons};
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, ErrorKind};
@@ -130,6 +131,16 @@ impl NodeUser {
                 at(path, self.give(path))?;
             } else if !path.starts_with(&config.data_dir) {
                 at(path, self.share(path, 0o040))?;
+            }
+        }
+        for hook in &config.alarm_hooks {
+            // The node runs these hooks, whose scripts may be private because they have a secret URL.
+            if let Action::Line(line) = &hook.hook.command
+                && let Some(script) = line.split_whitespace().next().map(Path::new)
+                && script.parent() == Some(directory)
+                && !script.is_symlink()
+            {
+                at(script, self.share(script, 0o050))?;
             }
         }
 
