@@ -107,6 +107,7 @@ for module in $modules; do
     backup | lan | resolver) below='system' ;;
     machine_names | sharing) below='resolver system' ;;
     following | job) below='sharing resolver system' ;;
+    root_service) below='job resolver system' ;;
     config) below='machine_names resolver system' ;;
     vip) below='lan machine_names resolver system' ;;
     setup) below=$(echo "$modules" | xargs) ;;

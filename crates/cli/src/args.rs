@@ -93,7 +93,14 @@ pub(crate) enum Command {
         /// Configuration of the node (not of the client)
         #[arg(id = "config", long, short, value_name = "FILE")]
         config: PathBuf,
+        /// Leave all work that needs root to `router-hosts root-service`
+        #[arg(long)]
+        root_service: bool,
     },
+    /// Write the resolver's files and run the hooks for the node of this machine
+    #[cfg(feature = "node")]
+    #[command(hide = true, after_help = "Example:\n  router-hosts root-service")]
+    RootService,
     /// Run a test cluster on this machine, with its own CA
     #[cfg(all(feature = "node", feature = "testbed"))]
     Dev(testbed::DevArgs),

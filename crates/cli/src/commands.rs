@@ -64,7 +64,12 @@ pub(crate) fn run(
     match command {
         // A node has its own log and exit status.
         #[cfg(feature = "node")]
-        Command::Serve { config } => serve::run(&config, &output_without_settings(&global)),
+        Command::Serve {
+            config,
+            root_service,
+        } => serve::run(&config, root_service, &output_without_settings(&global)),
+        #[cfg(feature = "node")]
+        Command::RootService => serve::run_root_service(&output_without_settings(&global)),
         #[cfg(all(feature = "node", feature = "testbed"))]
         Command::Dev(args) => testbed::run_dev(&global, args),
         #[cfg(all(feature = "node", feature = "testbed"))]

@@ -1,4 +1,4 @@
-//! Runs `dns edits`: disables the entries whose names were edited elsewhere, and renews the derived lines (ADR 86).
+//! The job of the root service: disables the entries whose names were edited elsewhere, and renews the derived lines (ADR 86).
 //!
 //! ```text
 //! finish an interrupted change ──► ask the node ──► survey ──► report ──► wait for its turn ──► change
@@ -25,7 +25,7 @@ use crate::system::hand_over::HandOver;
 use crate::system::node_client::client_of_node;
 use crate::system::own_node::{OwnNode, config_path};
 use crate::system::resolver_lock::ResolverLock;
-use crate::system::{files, remove_file, require_linux, require_root};
+use crate::system::{files, load_without_data};
 use change::Change;
 use client::client_files::ClientFiles;
 use findings::faults::delay::Delay;
@@ -34,18 +34,17 @@ use journal::Journal;
 use node_config::image::system_directory;
 use pacing::{Cost, Turn};
 use reports::failure::{Exit, Failure, reasons};
-use resolving::following::job::{JobReport, request_path, unreached_names};
+use resolving::following::job::{JobReport, unreached_names};
 use std::collections::BTreeSet;
+
 use std::net::SocketAddr;
-use std::path::Path;
 use std::time::Duration;
 use survey::Survey;
-use tokio::time::{Instant, sleep};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Does the work that is due now.
-pub async fn run(user: &impl User) -> Result<(), Failure> {
-    require_linux("editing a resolver")?;
-    require_root(crate::resolver::ONLY_ROOT)?;
+async fn run(user: &impl User) -> Result<(), Failure> {
     let deadline = Instant::now() + RUN_TIME;
     // The round after a change reports the new state.
     while let Some(pause) = Box::pin(round(user)).await?
@@ -56,14 +55,12 @@ pub async fn run(user: &impl User) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs at once, and then at each request of the node.
-pub async fn serve(user: &impl User) -> Result<(), Failure> {
-    require_root(crate::resolver::ONLY_ROOT)?;
+/// Runs at once, and then at each of the `requests` of the node.
+pub(crate) async fn serve(requests: &Notify, user: &impl User) -> ! {
     let mut last_error = None;
     let mut error_pause = ERROR_PAUSE_MIN;
     let mut failing_since = None;
     loop {
-        let request = request_path(&OwnNode::find()?.config);
         let pause = match run(user).await {
             Ok(()) => {
                 last_error = None;
@@ -83,27 +80,17 @@ pub async fn serve(user: &impl User) -> Result<(), Failure> {
                 Some(error_pause)
             }
         };
-        until_requested(&request, pause).await;
-    }
-}
-
-async fn until_requested(request: &Path, limit: Option<Duration>) {
-    let begun = Instant::now();
-    loop {
-        sleep(REQUEST_INTERVAL).await;
-        if request.exists() || limit.is_some_and(|limit| begun.elapsed() >= limit) {
-            return;
-        }
+        // Without a pause, a node could keep the job running.
+        sleep(REQUEST_PAUSE).await;
+        _ = timeout(pause.unwrap_or(Duration::MAX), requests.notified()).await;
     }
 }
 
 /// Makes at most one change. Returns the pause before the next round, if this run needs one.
 async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
     let config_text = files::read(&config_path())?;
-    let node = OwnNode::find()?;
-    let request = request_path(&node.config);
-    remove_file(&request).map_err(|cause| files::unusable(&request, cause))?;
-    let allows_edits = node.config.follow.resolver && node.config.follow.allow_edits;
+    let follow = load_without_data(&config_path())?.follow;
+    let allows_edits = follow.resolver && follow.allow_edits;
     if Journal::read()?.is_interrupted() {
         let Some(_lock) = lock()? else {
             return Ok(Some(BUSY_PAUSE));
@@ -113,6 +100,7 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
     if !allows_edits {
         return Ok(None);
     }
+    let node = OwnNode::find()?;
 
     // This is before the survey, which may plan an edit of the same file. The status names a line that stays.
     if let Err(failure) = correct_own_line(&node, user).await {
@@ -343,7 +331,7 @@ const LOADING_TIME: Duration = Duration::from_secs(30);
 const RESTART_TIME: Duration = Duration::from_secs(10);
 
 const BUSY_PAUSE: Duration = Duration::from_millis(500);
-const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
+const REQUEST_PAUSE: Duration = Duration::from_millis(100);
 const STATUS_TIME: Duration = Duration::from_secs(5);
 const ERROR_PAUSE_MIN: Duration = Duration::from_millis(250);
 const ERROR_PAUSE_MAX: Duration = Duration::from_secs(30);

@@ -1,6 +1,7 @@
 //! Changes this machine: the only crate that operates systemd, procd and uci.
 //!
 //! ```text
+//! root_service ──► job
 //! setup ──► job, following ──► sharing ──► resolver ──► system
 //! setup ──► vip, config ──► machine_names ──► resolver
 //!           vip ──► lan ──► system
@@ -19,6 +20,7 @@ pub mod job;
 pub mod lan;
 mod machine_names;
 pub mod resolver;
+pub mod root_service;
 pub mod setup;
 pub mod sharing;
 pub mod system;

@@ -24,10 +24,10 @@ pub(crate) mod local;
 mod lost_names;
 pub(crate) mod offer;
 pub(crate) mod own_line;
-mod park;
+
 pub(crate) mod pinning;
 mod plan;
-mod prepare;
+pub(crate) mod prepare;
 mod reach;
 pub(crate) mod reconnect;
 pub(crate) mod renewal;
@@ -44,9 +44,9 @@ pub(crate) mod withdraw;
 pub(crate) use additions::DNSMASQ_FILE;
 pub(crate) use editors::uci as openwrt;
 pub use kinds::Kind;
-pub use park::{park, report::Parked};
+
 pub use plan::port::DNS_PORT;
-pub use prepare::{LastingEdits, Prepared, prepare};
+pub use prepare::LastingEdits;
 pub use report::Connection;
 
 use crate::User;

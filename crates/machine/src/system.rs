@@ -19,6 +19,7 @@ pub mod supervisor;
 pub(crate) mod vote_folders;
 
 pub use own_node::load;
+pub(crate) use own_node::load_without_data;
 pub use service::Service;
 pub use service::last_error::{node_error, with_node_error};
 

@@ -63,7 +63,8 @@ use membership::members::Membership;
 use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::FormationError;
-use publish::Published;
+use publish::outputs::CheckedFiles;
+use publish::{Published, root};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::{Disk, Work};
 use raft_store::log::Log;
@@ -165,11 +166,15 @@ type OnServing<'a> = Box<dyn FnOnce(&Serving) + Send + 'a>;
 /// Boxes the future of the whole node, so that it is compiled here and not again in every crate that runs a node.
 fn run<'a>(
     mut config: Config,
-    environment: Environment,
+    mut environment: Environment,
     stop: BoxFuture<'a, ()>,
     serving: OnServing<'a>,
     internals: watch::Sender<Option<NodeInternals>>,
 ) -> BoxFuture<'a, Result<(), NodeError>> {
+    // A node without a root service makes the checks of that service itself.
+    if root::service().is_none() {
+        environment.files = Arc::new(CheckedFiles::new(environment.files, config.outputs()));
+    }
     let keys = AuthorityKeys::new(&config.data_dir, config.cluster);
     let (work, parking) = (environment.store.work, Parking::of(&config, &environment));
     let running = async move {

@@ -27,6 +27,7 @@ pub mod record_data;
 pub mod records;
 pub mod resolver;
 pub mod rewrites;
+pub mod root_requests;
 mod round_trip;
 pub mod router_reply;
 pub mod routes;
@@ -88,6 +89,7 @@ pub const TARGETS: &[Target] = &[
     target("records", records::run),
     target("resolver", resolver::run),
     target("rewrites", rewrites::run),
+    target("root_requests", root_requests::run),
     target("router_reply", router_reply::run),
     target("routes", routes::run),
     target("sessions", sessions::run),

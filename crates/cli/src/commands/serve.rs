@@ -15,10 +15,11 @@ use machine::setup::{self, IN_MEMORY, own_node::foreign_address};
 use machine::system::{flash_copy, procd, supervisor};
 use membership::setup::ticket;
 use node::NodeError;
-use node_config::config::Config;
+use node_config::config::{Config, LogConfig};
 use node_config::logging::Stream;
 use node_config::{Environment, logging};
 use panics::Panics;
+use publish::root;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure};
 use std::error::Error;
@@ -43,19 +44,33 @@ const RENEWED: &str = "the certificate has ended and is renewed: the next start 
 const LEFTOVER_TIME: Duration = Duration::from_secs(1);
 
 /// Runs the node of the configuration at `path`. `output` is for a failure before the log starts.
-pub(crate) fn run(path: &Path, output: &Output) -> ExitCode {
+pub(crate) fn run(path: &Path, uses_root_service: bool, output: &Output) -> ExitCode {
     let status = match supervisor::is_due(path) {
         true => supervise(),
-        false => serve(path, output),
+        false => serve(path, uses_root_service, output),
     };
     logging::flush();
     if status == BAD_CONFIGURATION
         && let Err(error) = procd::end_service()
     {
-        let line = format!("router-hosts: cannot end the service with ubus: {error}");
+        let line = format!("router-hosts: cannot keep procd from restarting the node: {error}");
         logging::print_error(&line);
         logging::flush();
     }
+    ExitCode::from(status)
+}
+
+/// Runs `router-hosts root-service`, which ends only by a signal or if it cannot start.
+pub(crate) fn run_root_service(output: &Output) -> ExitCode {
+    let status = match logging::start(&LogConfig::default(), procd::log_streams()) {
+        Ok(()) => {
+            let Err(failure) = in_one_thread(machine::root_service::run(&Terminal(output)));
+            output.failure(&failure);
+            failure.exit as u8
+        }
+        Err(error) => fail(BAD_CONFIGURATION, &error),
+    };
+    logging::flush();
     ExitCode::from(status)
 }
 
@@ -70,7 +85,14 @@ fn supervise() -> u8 {
 }
 
 /// Runs the node, and returns the exit status.
-fn serve(path: &Path, output: &Output) -> u8 {
+fn serve(path: &Path, uses_root_service: bool, output: &Output) -> u8 {
+    if let Err(error) = procd::forbid_new_privileges() {
+        return fail(Exit::Failed as u8, &error);
+    }
+    if let Err(failure) = machine::root_service::refuse_node_as_root(path) {
+        output.failure(&failure);
+        return BAD_CONFIGURATION;
+    }
     match ticket::restore(path) {
         Ok(false) => {}
         Ok(true) => {
@@ -106,7 +128,7 @@ fn serve(path: &Path, output: &Output) -> u8 {
         let data_dir = config.data_dir.display();
         tracing::warn!(%data_dir, "{IN_MEMORY}");
     }
-    if let Err(Failure { message, .. }) = flash_copy::start(path, &config) {
+    if !uses_root_service && let Err(Failure { message, .. }) = flash_copy::start(path, &config) {
         tracing::warn!("after a boot, dnsmasq may lack the hosts until the node runs: {message}");
     }
     if let Some(warning) = foreign_address(&config, path) {
@@ -120,6 +142,12 @@ fn serve(path: &Path, output: &Output) -> u8 {
     #[cfg(not(feature = "testbed"))]
     let environment = Environment::real();
     environment.configure_allocator(&config);
+    let service = uses_root_service.then(|| root::connect(&config.name));
+    let environment = match service {
+        None => environment,
+        Some(Ok(service)) => environment.through(service),
+        Some(Err(error)) => return fail(Exit::Failed as u8, &error),
+    };
     #[cfg(feature = "failpoints")]
     if let Err(error) = node::failpoint::watch(path.with_file_name("failpoints")) {
         return fail(Exit::Failed as u8, &error);

@@ -40,7 +40,7 @@ pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };
 pub use policy_fields::{OptionsRecord, PolicyColumns, PolicyRecord};
-pub use rendering::{RenderedText, Rendering};
+pub use rendering::{DECIDED_ALONE, RenderedText, Rendering};
 pub use text::plain_text;
 pub use toml_text::TomlCharacter;
 

@@ -201,7 +201,7 @@ fn differences_between<'a>(
 }
 
 /// The second line of a file whose answers may differ from those of its revision. Earlier versions accept no other header.
-pub(super) const DECIDED_ALONE: &str = "# decided alone\n";
+pub const DECIDED_ALONE: &str = "# decided alone\n";
 
 fn note(hosts: &Projection, is_for_block: bool) -> String {
     let mut note = String::new();

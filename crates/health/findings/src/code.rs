@@ -310,6 +310,9 @@ codes! {
         CertificateFilesLost "CERTIFICATE_FILES_LOST" Other
             "The key or the certificate of a running node is gone."
             "After its next start, this machine gets no more changes."
+        RootServiceStopped "ROOT_SERVICE_STOPPED" Other
+            "The service `router-hosts-root`, which writes the files of the resolver for a node, is stopped or hangs."
+            "The resolver of this machine keeps its old answers."
         ServiceDisabled "SERVICE_DISABLED" Other
             "A service does not start with its machine, or the timer of the daily backup is stopped."
             "After a reboot, this machine lacks that service."
@@ -570,6 +573,7 @@ impl Code {
                     | Self::FileUnwritable
                     | Self::ServersUnwritable
                     | Self::FileStale
+                    | Self::RootServiceStopped
                     | Self::ResolverWrong
                     | Self::PortClosed
                     | Self::NamesDiffer
@@ -578,6 +582,27 @@ impl Code {
                     | Self::VipUpstream
                     | Self::VipVacant
             )
+    }
+
+    /// Whether a node can have such a fault only because its root service does not answer.
+    pub const fn may_be_of_root_service(self) -> bool {
+        matches!(
+            self,
+            Self::FileUnwritable
+                | Self::ServersUnwritable
+                | Self::FileStale
+                | Self::HookFails
+                | Self::ResolverWrong
+                | Self::NamesDiffer
+                | Self::NamesMissing
+                | Self::DeletedNameAnswered
+                | Self::SettingsUnreadable
+                | Self::StepMissing
+                | Self::ListUnusable
+                | Self::FollowIncomplete
+                | Self::FollowOutdated
+                | Self::ReservationsUnwritten
+        )
     }
 
     pub(crate) const fn matters_without_majority(self) -> bool {

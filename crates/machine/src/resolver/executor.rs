@@ -238,6 +238,7 @@ impl<'a> Executor<'a> {
             return Ok(false);
         }
         let had_names = !published(file)?.is_empty();
+        super::prepare::forget_last_hosts(file)?;
         publish::withdraw(&RealFiles::new(), file)
             .map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))?;
         if file.as_os_str() == HOSTS_FILE {

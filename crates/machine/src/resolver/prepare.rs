@@ -1,138 +1,88 @@
-//! Runs `dns prepare`: makes the resolver's files right without the node, after a power cut and after cloud-init (ADR 89).
+//! Repeats our edits in an /etc/hosts that cloud-init has replaced, before the resolver reads it (ADR 90).
 
 use super::additions::Additions;
 use super::find::Resolver;
 use super::withdraw::reload_resolver;
 use crate::User;
+use crate::system::files;
 use crate::system::own_node::OwnNode;
-use crate::system::service::{boot, edits, read_access};
-use crate::system::{Service, files, require_linux, require_root};
 use dnsmasq::SYSTEM_HOSTS;
 use entries::{Edit, disabled_again};
 use hosts_formats::block;
-use node_config::Environment;
+use node_config::config::Config;
 use publish::own_name;
 use reports::failure::{Failure, reasons};
-use reports::{Csv, Page, Report};
-use resolving::parking::{ParkError, Parking};
-use serde::Serialize;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
-
-/// The result of `dns prepare`.
-#[derive(Serialize)]
-pub struct Prepared {
-    /// Whether the servers file had lines to the port of a stopped node.
-    parked: bool,
-    /// Whether a generated /etc/hosts lacked edits.
-    hosts_edited: bool,
-}
 
 /// Returns the edits that have disabled entries in /etc/hosts. `job` is above this module, and has the journal.
 pub type LastingEdits = fn() -> Result<Vec<Edit>, Failure>;
 
-/// Parks the routes of a stopped node, and repeats the edits of a generated /etc/hosts. With `install`, each boot does so, too.
-pub async fn prepare(
-    install: bool,
-    lasting_edits: LastingEdits,
-    user: &impl User,
-) -> Result<Prepared, Failure> {
-    require_linux("preparing a resolver")?;
-    require_root(super::ONLY_ROOT)?;
-    let node = OwnNode::find()?;
-    if install {
-        install_units(&node)?;
-    }
-
-    // A failure of one step must not prevent the other one.
-    let parked = park(&node).await;
-    let hosts_edited = repeat_edits(&node, lasting_edits);
-    if matches!(parked, Ok(true)) || matches!(hosts_edited, Ok(true)) {
-        deliver(&node, user).await?;
-    }
-    Ok(Prepared {
-        parked: parked?,
-        hosts_edited: hosts_edited?,
-    })
-}
-
-/// The part of [`prepare`] that `dns connect --apply` performs.
+/// [`repeat_edits`] for `dns connect --apply`.
 pub(super) async fn make_edits_last(
     node: &OwnNode,
     lasting_edits: LastingEdits,
     user: &impl User,
 ) -> Result<(), Failure> {
-    install_units(node)?;
-    if repeat_edits(node, lasting_edits)? {
-        user.note(HOSTS_EDITED);
-        deliver(node, user).await?;
-    }
-    Ok(())
-}
-
-/// The units run as root, so they must not take paths and hooks from the file of another user.
-fn install_units(node: &OwnNode) -> Result<(), Failure> {
-    let config = node
-        .path
-        .metadata()
-        .map_err(|cause| files::unusable(&node.path, cause))?;
-    if node.service != Some(Service::Systemd) || config.uid() != 0 {
+    let config = &node.config;
+    if !repeat_edits(config, lasting_edits)? {
         return Ok(());
     }
-    let mut is_changed = boot::install()?;
-    // Version 0.9 has followed without it.
-    if let Some((path, text)) = read_access::drop_in(node, node.config.follow.resolver)? {
-        is_changed |= files::write(path, text)?;
-    }
-    if is_changed {
-        Service::Systemd.reload()?;
-    }
-    edits::fit_to(&node.config)
-}
-
-async fn park(node: &OwnNode) -> Result<bool, Failure> {
-    let Some(parking) = Parking::of(&node.config, &Environment::real()) else {
-        return Ok(false);
-    };
-    match parking.without_hooks().park(None).await {
-        Err(ParkError::NodeRuns) => Ok(false),
-        parked => parked.map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error)),
-    }
-}
-
-/// At a boot, the resolver waits for this command, so no hook may wait for the resolver.
-async fn deliver(node: &OwnNode, user: &impl User) -> Result<(), Failure> {
+    user.note(HOSTS_EDITED);
     if Resolver::find(None).is_some() {
-        return reload_resolver(&node.config, &node.config.name, user).await;
+        return reload_resolver(config, &config.name, user).await;
     }
-    if let Some(delivery) = node.config.container() {
-        delivery
-            .copy()
-            .map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))?;
-    }
-    Ok(())
+    let copied = config
+        .container()
+        .map_or(Ok(()), |delivery| delivery.copy());
+    copied.map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))
 }
 
-/// Returns whether /etc/hosts has changed.
-fn repeat_edits(node: &OwnNode, lasting_edits: LastingEdits) -> Result<bool, Failure> {
+/// Gives a generated /etc/hosts the edits and the block that it has lost. Returns whether it has changed.
+pub(crate) fn repeat_edits(config: &Config, lasting_edits: LastingEdits) -> Result<bool, Failure> {
     let path = Path::new(SYSTEM_HOSTS);
-    let edits = lasting_edits()?;
-    // The copy is valid only once: later, its names may be outdated.
-    let earlier = files::read(Path::new(boot::EARLIER_HOSTS))?;
-    files::write(Path::new(boot::EARLIER_HOSTS), None)?;
-
+    let mut earlier = String::new();
+    if keeps_last_hosts(config) {
+        earlier = files::read(Path::new(LAST_HOSTS))?.unwrap_or_default();
+    }
     // A template of the user may lack the comment.
-    let was_replaced = earlier.is_some() && earlier != files::read(path)?;
-    if !was_replaced && !boot::has_generated_hosts() {
+    let was_replaced = has_block(&earlier) && !has_block(&files::read(path)?.unwrap_or_default());
+    if !was_replaced && !files::has_generated_hosts() {
         return Ok(false);
     }
     let text = with_edits(
         files::read(path)?.unwrap_or_default(),
-        Additions::read(&node.path)?.own_address(),
-        &edits,
-        &earlier.unwrap_or_default(),
+        Additions::read(&config.path)?.own_address(),
+        &lasting_edits()?,
+        &earlier,
     )?;
     files::write(path, Some(&text))
+}
+
+/// Copies /etc/hosts for the next boot, if it has the node's block and cloud-init may replace it.
+pub(crate) fn keep_last_hosts(config: &Config) -> Result<(), Failure> {
+    if keeps_last_hosts(config)
+        && let Some(text) = files::read(Path::new(SYSTEM_HOSTS))?
+        && has_block(&text)
+    {
+        files::write(Path::new(LAST_HOSTS), Some(&text))?;
+    }
+    Ok(())
+}
+
+/// Keeps the names from returning that a command has taken out of the hosts `file`.
+pub(crate) fn forget_last_hosts(file: &Path) -> Result<(), Failure> {
+    if file == Path::new(SYSTEM_HOSTS) {
+        files::write(Path::new(LAST_HOSTS), None)?;
+    }
+    Ok(())
+}
+
+fn keeps_last_hosts(config: &Config) -> bool {
+    config.hosts_path == Path::new(SYSTEM_HOSTS) && Path::new("/etc/cloud").exists()
+}
+
+fn has_block(text: &str) -> bool {
+    matches!(block::find(text.as_bytes()), Ok(Some(_)))
 }
 
 /// The generated `text` with the machine's address, without the disabled entries, and with the block of the `earlier` file.
@@ -164,21 +114,10 @@ fn with_edits(
     Ok(own_name::in_order_of(&text, earlier).unwrap_or(text))
 }
 
-impl Report for Prepared {
-    const CSV: Csv = Csv::Keys(&["parked", "hosts_edited"]);
+const LAST_HOSTS: &str = "/var/lib/router-hosts-root/hosts";
 
-    fn table(&self, _: Page) -> String {
-        match (self.parked, self.hosts_edited) {
-            (false, false) => "the files of the resolver need no change\n".to_owned(),
-            (false, true) => format!("{HOSTS_EDITED}\n"),
-            (true, false) => format!("{PARKED}\n"),
-            (true, true) => format!("{PARKED}\n{HOSTS_EDITED}\n"),
-        }
-    }
-}
-
-const PARKED: &str = "parked the servers file";
-const HOSTS_EDITED: &str = "repeated the edits of /etc/hosts, which cloud-init has replaced";
+pub(crate) const HOSTS_EDITED: &str =
+    "repeated the edits of /etc/hosts, which cloud-init has replaced";
 
 #[cfg(test)]
 mod tests {

@@ -519,6 +519,7 @@ pub(super) async fn withdraw_names(
     if file == path::Path::new(resolver::openwrt::HOSTS) {
         flash_copy::remove()?;
     }
+    resolver::prepare::forget_last_hosts(&file)?;
     let withdrawn = publish::withdraw(&RealFiles::new(), &file);
     let had_hosts = withdrawn.map_err(|error| Failure::of(reasons::SETUP, error))?;
     let servers = config.dns.as_ref().and_then(|it| it.servers_file.as_ref());

@@ -55,3 +55,10 @@ pub(crate) fn config_path() -> PathBuf {
 pub fn load(path: &Path) -> Result<Config, Failure> {
     Config::load(path).map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
 }
+
+/// As [`load`], without a look into the node's directory. The name and the place of the node in its cluster are unknown then.
+pub(crate) fn load_without_data(path: &Path) -> Result<Config, Failure> {
+    let text = node_config::config::text(path);
+    let config = text.and_then(|text| Config::parse_new(&text, path, "", "127.0.0.1:1"));
+    config.map_err(|error| Failure::of(reasons::NODE_CONFIG, chain(&error)))
+}

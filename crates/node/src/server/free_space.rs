@@ -5,6 +5,7 @@ use cluster::tasks::Tasks;
 use node_config::Environment;
 use node_config::config::Config;
 use proto::cluster::LowSpace;
+use publish::root;
 use raft_store::StoreStats;
 use raft_store::blocking::run_blocking;
 use rustix::fs::{StatVfsMountFlags, statvfs};
@@ -47,7 +48,8 @@ fn for_data(directory: &Path, stats: &StoreStats) -> Option<LowSpace> {
 /// A new hosts file is written beside the old one.
 fn for_hosts(file: &Path) -> Option<LowSpace> {
     let next_write = fs::metadata(file).map_or(0, |metadata| metadata.len());
-    let file_system = FileSystem::of(file).or_else(|| FileSystem::of(file.parent()?))?;
+    let file_system =
+        FileSystem::of_hosts(file).or_else(|| FileSystem::of_hosts(file.parent()?))?;
     file_system.lack(file, next_write)
 }
 
@@ -62,8 +64,20 @@ struct FileSystem {
 impl FileSystem {
     /// `None` if the space is unknown, as with ramfs, or if more of it would not help. A write that fails reports its cause.
     fn of(path: &Path) -> Option<Self> {
+        Self::find(path, StatVfsMountFlags::RDONLY)
+    }
+
+    /// The unit of a node shows as read-only what its root service writes.
+    fn of_hosts(path: &Path) -> Option<Self> {
+        if root::service().is_some() {
+            return Self::find(path, StatVfsMountFlags::empty());
+        }
+        Self::of(path)
+    }
+
+    fn find(path: &Path, unwritable: StatVfsMountFlags) -> Option<Self> {
         let found = statvfs(path).ok()?;
-        if found.f_blocks == 0 || found.f_flag.contains(StatVfsMountFlags::RDONLY) {
+        if found.f_blocks == 0 || found.f_flag.intersects(unwritable) {
             return None;
         }
         Some(Self {

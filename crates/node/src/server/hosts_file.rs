@@ -15,7 +15,7 @@ use publish::servers_file::{PortReach, ServersFile};
 use publish::{PublishOptions, Published};
 use resolving::parking::{Parking, park};
 use std::future::pending;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -151,12 +151,10 @@ async fn find_outdated(
     pending::<()>().await;
 }
 
-/// The file for `deploy/openwrt/router-hosts-names.init`, if that script keeps the names of this node. Its start has then
-/// created the directory.
+/// The script that keeps the names of this node has created the directory at its start.
 fn records_copy(config: &Config) -> Option<PathBuf> {
-    let directory = Path::new("/var/run/router-hosts-names");
-    let is_kept = config.hosts_path == Path::new("/tmp/hosts/router-hosts") && directory.is_dir();
-    is_kept.then(|| directory.join("records"))
+    let path = config.records_copy()?;
+    path.parent()?.is_dir().then_some(path)
 }
 
 /// Pause between two comparisons of the hosts file with the cluster.

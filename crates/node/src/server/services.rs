@@ -1,5 +1,5 @@
 //! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
-//! The same report says whether the machine has kept its address, needs DHCP for it, or has no resolver.
+//! The same report says whether the machine has kept its address, needs DHCP for it, has no resolver, or lacks its root service.
 
 use super::own_address::OwnAddress;
 use cluster::tasks::Tasks;
@@ -7,8 +7,11 @@ use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
 use node_config::image::is_image;
 use proto::cluster::Services;
+use publish::readable;
+use publish::root::{self, Returns};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
+use std::io::Read as _;
 use std::net::SocketAddrV4;
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +19,7 @@ use std::time::Duration;
 use std::{env, fs, io};
 use tokio::process::Command;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// Spawns the task, if this node is that of the system.
 pub(super) fn spawn(
@@ -37,6 +40,7 @@ pub(super) fn spawn(
     tasks.try_until_stop("services", async move {
         let (mut pause, mut is_stopped, mut has_failed) = (0_u8, false, false);
         let mut lease: Option<(Instant, bool)> = None;
+        let mut root = Returns::from_now();
         loop {
             let schedule = applied.borrow().projection.backup_schedule().cloned();
             let own = schedule.filter(|it| it.by.root_of() == Some(&*name));
@@ -71,8 +75,10 @@ pub(super) fn spawn(
                 lease = Some((Instant::now(), is_leased.await?));
             }
             services.depends_on_dhcp = lease.is_some_and(|(_, is_leased)| is_leased);
+            let absence = root::service().and_then(root::Client::absent_for);
+            services.lacks_root_service = absence.is_some_and(|time| time >= ROOT_RESTART_TIME);
             report.send_replace(Some(services));
-            sleep(INTERVAL).await;
+            _ = timeout(INTERVAL, root.next()).await;
         }
     });
 }
@@ -152,8 +158,11 @@ fn disabled_scripts(
     let mut all = Vec::from_iter(
         names.filter(|it| etc.join("init.d").join(it).exists() && !is_enabled(it) && runs(it)),
     );
-    let crontab = fs::read(etc.join("crontabs/root")).unwrap_or_default();
-    let has_backup = String::from_utf8_lossy(&crontab).contains("# router-hosts backup schedule");
+    let mut crontab = Vec::new();
+    let read = readable::open(&etc.join("crontabs/root"))
+        .and_then(|mut file| file.read_to_end(&mut crontab));
+    let has_backup = read.is_ok()
+        && String::from_utf8_lossy(&crontab).contains("# router-hosts backup schedule");
     all.extend((has_backup && !(is_enabled("cron") && runs("crond"))).then_some("cron"));
     all
 }
@@ -162,6 +171,7 @@ fn disabled_scripts(
 fn runs(name: &str) -> bool {
     match name {
         "router-hosts" => env::var_os("ROUTER_HOSTS_PROCD_SERVICE").is_some(),
+        "router-hosts-root" => root::service().is_some() && !root::is_absent(),
         "router-hosts-vip" => vip::is_running(),
         _ => fs::read_dir("/proc")
             .into_iter()
@@ -196,11 +206,18 @@ fn is_missing(directory: &Path) -> bool {
 }
 
 const INTERVAL: Duration = Duration::from_secs(3);
+/// A root service that is only restarted is back within this time.
+const ROOT_RESTART_TIME: Duration = Duration::from_secs(3);
+
 /// The look at the machine's own lease reads all processes.
 const LEASE_INTERVAL: Duration = Duration::from_secs(30);
 /// The rounds between two questions about a timer that runs.
 const TIMER_ROUNDS: u8 = 10;
-const SERVICES: [&str; 2] = ["router-hosts.service", "router-hosts-vip.service"];
+const SERVICES: [&str; 3] = [
+    "router-hosts.service",
+    "router-hosts-root.service",
+    "router-hosts-vip.service",
+];
 const RESOLVERS: [&str; 3] = ["dnsmasq.service", "pihole-FTL.service", "unbound.service"];
 const TIMER: &str = "router-hosts-backup.timer";
 const SHARES: [&str; 5] = ["autofs", "nfs", "cifs", "smb", "fuse."];

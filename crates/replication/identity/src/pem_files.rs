@@ -50,7 +50,15 @@ pub enum PemFileError {
 /// # Errors
 /// When the file cannot be read, or contains no certificate.
 pub fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, PemFileError> {
-    let bytes = read(File::open(path)?)?;
+    parse_certificates(File::open(path)?)
+}
+
+/// As [`read_certificates`], for an open file.
+///
+/// # Errors
+/// As there.
+pub fn parse_certificates(file: impl Read) -> Result<Vec<CertificateDer<'static>>, PemFileError> {
+    let bytes = read(file)?;
     let certificates: Vec<_> = CertificateDer::pem_slice_iter(&bytes)
         .collect::<Result<_, _>>()
         .map_err(PemFileError::Pem)?;
@@ -110,14 +118,18 @@ pub(super) fn read_node_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsEr
 /// Maximum size of a PEM file. It holds a hundred certificates, and a wrong path cannot exhaust the memory.
 pub const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-fn parse_key(file: File) -> Result<PrivateKeyDer<'static>, PemFileError> {
+/// As [`read_key`], for an open file.
+///
+/// # Errors
+/// As there.
+pub fn parse_key(file: impl Read) -> Result<PrivateKeyDer<'static>, PemFileError> {
     PrivateKeyDer::from_pem_slice(&read(file)?).map_err(|error| match error {
         pem_reader::Error::NoItemsFound => PemFileError::MissingItem,
         error => PemFileError::Pem(error),
     })
 }
 
-fn read(file: File) -> Result<Vec<u8>, PemFileError> {
+fn read(file: impl Read) -> Result<Vec<u8>, PemFileError> {
     let mut bytes = Vec::new();
     file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > FILE_BYTES_MAX {

@@ -13,6 +13,7 @@ use std::{fs, io};
 use hosts::Retention;
 use hosts_formats::plain_text;
 use raft_store::raft::RaftTimings;
+use rustix::fs::OFlags;
 use serde::Deserialize;
 
 use crate::data_dir::ticket_directory;
@@ -33,6 +34,7 @@ mod joined_members;
 mod leases;
 mod member_file;
 mod mounts;
+mod outputs;
 mod resolver;
 mod shared_list;
 mod validate;
@@ -310,7 +312,7 @@ impl Config {
 
 /// Reads the text of a file in the data directory; `None` if there is none.
 fn read_if_exists(path: &Path) -> io::Result<Option<String>> {
-    match fs::read_to_string(path) {
+    match read_own(path) {
         Ok(text) => Ok(Some(text)),
         Err(cause) => match cause.kind() {
             // The check of the configuration reports a `data_dir` that is not a directory.
@@ -318,6 +320,17 @@ fn read_if_exists(path: &Path) -> io::Result<Option<String>> {
             _ => Err(cause),
         },
     }
+}
+
+/// Root reads these files, too. So a node must not get it to follow a link, to wait at a pipe, or to fill its memory.
+fn read_own(path: &Path) -> io::Result<String> {
+    let flags = OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let file = fs::File::from(rustix::fs::open(path, flags, rustix::fs::Mode::empty())?);
+    let found = file.metadata()?;
+    if !found.is_file() || found.len() > BYTES_MAX {
+        return Err(io::Error::other("it is no regular file, or too large"));
+    }
+    io::read_to_string(io::Read::take(file, BYTES_MAX))
 }
 
 /// Reads the text of the file at `path`.

@@ -2,10 +2,12 @@
 
 use crate::config::Config;
 use crate::memory_limit::memory_limit;
+use crate::root_folders::RootFolders;
 use cluster::clock_skew::SETTLING_TIME;
 use cluster::network::{Network, Tcp};
 use identity::clock::{Clock, SystemClock};
 use publish::hooks::{RealShell, Shell};
+use publish::root::{Client, RootFiles, RootShell};
 use publish::{Files, RealFiles};
 use raft_store::{MemoryLimit, record};
 use std::path::PathBuf;
@@ -54,6 +56,17 @@ impl Environment {
             store: raft_store::Environment::real(),
             kernel_files: Some("/".into()),
             newest_format: record::FORMAT,
+        }
+    }
+
+    /// The same, for a node whose root `service` writes its files, runs its hooks and works in its shared folders.
+    #[must_use]
+    pub fn through(self, service: &Client) -> Self {
+        Self {
+            files: Arc::new(RootFiles(service.clone())),
+            shell: Arc::new(RootShell(service.clone())),
+            vote_folders: Arc::new(RootFolders(service.clone())),
+            ..self
         }
     }
 

@@ -13,5 +13,6 @@ pub mod memory_limit;
 pub mod node_flags;
 pub mod own_address;
 pub mod owner;
+pub mod root_folders;
 
 pub use environment::Environment;

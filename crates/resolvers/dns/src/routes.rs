@@ -21,9 +21,11 @@
 mod added_lines;
 mod challenges;
 pub mod directives;
+mod own_lines;
 mod reverse_names;
 
 pub use challenges::hidden_challenges;
+pub use own_lines::{name_in_directive, name_in_route};
 
 use crate::local_domain::is_private;
 use crate::short_names::ShortNames;
@@ -245,7 +247,7 @@ struct Rule<'a> {
     domain: String,
     /// Whether it is `*.DOMAIN`, which does not cover the domain's own name.
     is_below: bool,
-    /// The text after the last `/`, empty for a local domain; `None` for an address, which no servers file can have.
+    /// The text after the last `/`, empty for a local domain; `None` for an address or an invalid server, which our file cannot have.
     server: Option<&'a str>,
 }
 
@@ -269,7 +271,7 @@ fn rules(settings: &Settings) -> Vec<Rule<'_>> {
     for rule in settings.domain_rules() {
         let server = match rule.target {
             Target::Local => Some(""),
-            Target::Server(server) => Some(server),
+            Target::Server(server) => own_lines::is_server(server).then_some(server),
             Target::Address(_) => None,
         };
         for pattern in rule.patterns() {

@@ -42,7 +42,7 @@ pub struct Entries {
     pub(crate) disabled: BTreeMap<String, u64>,
 }
 
-/// Rows that only a generated /etc/hosts has, and not its template (ADR 89), each as `NAME TYPE`.
+/// Rows that only a generated /etc/hosts has, and not its template (ADR 90), each as `NAME TYPE`.
 pub type Transient = BTreeSet<String>;
 
 /// A row without tags and comment, which are not followed.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use hosts::Hostname;
 use http_reply::Reply;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use crate::warnings::LeftOut;
@@ -15,24 +15,49 @@ use crate::warnings::LeftOut;
 /// # Errors
 /// The answer is too large, no success, or no list of containers.
 pub fn parse_containers(answer: &[u8], domains: &[Hostname]) -> Result<Containers, InvalidAnswer> {
-    let listed: Vec<Listed> =
-        serde_json::from_slice(body(answer)?).map_err(|_| InvalidAnswer::NoList)?;
-    let mut listed: Vec<&Listed> = listed.iter().collect();
-    hosts::sort::by_key(&mut listed, |container| Reverse(container.created));
-    let (mut names, mut left_out) = (BTreeMap::new(), LeftOut::default());
-    for container in listed {
-        let created = container.created.max(0).unsigned_abs();
-        for text in container.labels.iter().flat_map(claimed) {
-            match Hostname::parse(text) {
-                Ok(name) if names.contains_key(&name) => {}
-                Ok(name) if names.len() < NAMES_MAX && is_in(&name, domains) => {
-                    names.insert(name, created);
+    Ok(Claims::parse(answer)?.within(domains))
+}
+
+/// For each container, the newest first: its creation in seconds since 1970, and the names in its labels. Other labels can
+/// have secrets, and are left out.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Claims(Vec<(u64, Vec<String>)>);
+
+impl Claims {
+    /// Reads a whole answer of HTTP/1.0.
+    ///
+    /// # Errors
+    /// As [`parse_containers`].
+    pub fn parse(answer: &[u8]) -> Result<Self, InvalidAnswer> {
+        let listed: Vec<Listed> =
+            serde_json::from_slice(body(answer)?).map_err(|_| InvalidAnswer::NoList)?;
+        let mut listed: Vec<&Listed> = listed.iter().collect();
+        hosts::sort::by_key(&mut listed, |container| Reverse(container.created));
+        let claims = listed.into_iter().map(|container| {
+            let names = container.labels.iter().flat_map(claimed);
+            let created = container.created.max(0).unsigned_abs();
+            (created, names.map(str::to_owned).collect())
+        });
+        Ok(Self(claims.collect()))
+    }
+
+    /// The names that are in one of `domains`.
+    pub fn within(&self, domains: &[Hostname]) -> Containers {
+        let mut names = BTreeMap::new();
+        let mut left_out = LeftOut::default();
+        for (created, texts) in &self.0 {
+            for text in texts {
+                match Hostname::parse(text) {
+                    Ok(name) if names.contains_key(&name) => {}
+                    Ok(name) if names.len() < NAMES_MAX && is_in(&name, domains) => {
+                        names.insert(name, *created);
+                    }
+                    _ => left_out.add(text),
                 }
-                _ => left_out.add(text),
             }
         }
+        Containers { names, left_out }
     }
-    Ok(Containers { names, left_out })
 }
 
 /// The names of the running containers of one machine.

@@ -33,7 +33,7 @@ mod tests;
 mod time;
 mod warnings;
 
-pub use containers::{ANSWER_BYTES_MAX, Containers, InvalidAnswer, parse_containers};
+pub use containers::{ANSWER_BYTES_MAX, Claims, Containers, InvalidAnswer, parse_containers};
 pub use dhcp_settings::{DhcpSettings, quoted};
 pub use dnsmasq_leases::DnsmasqLine;
 pub use file::{

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use raft_store::failpoint;
 
 use super::file_system::{Content, collect};
-use super::target_path::{TargetPath, Temporary, absent_is_none, kind_if_not_a_file};
-use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
+use super::target_path::{TargetPath, Temporary, absent_is_none};
+use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced, readable};
 
 /// The file system of this machine.
 #[derive(Debug)]
@@ -57,6 +57,14 @@ impl RealFiles {
             }
             _ => Ok(()),
         }
+    }
+
+    /// The path at which [`Files::keep_copy`] stores its copy.
+    ///
+    /// # Errors
+    /// `path` cannot be followed to its target.
+    pub fn copy_path(&self, path: &Path) -> io::Result<PathBuf> {
+        Ok(TargetPath::of(path)?.copy())
     }
 
     fn replace_content(
@@ -161,20 +169,18 @@ impl Files for RealFiles {
     }
 
     fn mark(&self, path: &Path) -> io::Result<Option<FileMark>> {
-        Ok(absent_is_none(fs::metadata(path))?.as_ref().map(mark_of))
+        Ok(absent_is_none(readable::status(path))?.map(|status| status.mark))
     }
 
     fn open(&self, path: &Path) -> io::Result<Option<Box<dyn ReadSeek>>> {
-        match absent_is_none(fs::metadata(path))? {
-            None => Ok(None),
-            Some(metadata) => match kind_if_not_a_file(&metadata) {
-                Some(kind) => {
-                    let text = format!("it is a {kind}, not a file");
-                    Err(io::Error::new(ErrorKind::IsADirectory, text))
-                }
-                None => Ok(Some(Box::new(File::open(path)?))),
-            },
+        let Some(status) = absent_is_none(readable::status(path))? else {
+            return Ok(None);
+        };
+        if let Some(kind) = status.kind_if_not_a_file() {
+            let text = format!("it is a {kind}, not a file");
+            return Err(io::Error::new(ErrorKind::IsADirectory, text));
         }
+        readable::open_seekable(path).map(Some)
     }
 
     fn replace(
@@ -210,7 +216,7 @@ impl Files for RealFiles {
     }
 
     fn copy_of(&self, path: &Path) -> io::Result<Option<PathBuf>> {
-        let copy = TargetPath::of(path)?.copy();
+        let copy = self.copy_path(path)?;
         Ok(absent_is_none(fs::symlink_metadata(&copy))?.map(|_| copy))
     }
 
@@ -336,7 +342,7 @@ fn is_mount_point(cause: &io::Error) -> bool {
     )
 }
 
-fn mark_of(metadata: &Metadata) -> FileMark {
+pub(crate) fn mark_of(metadata: &Metadata) -> FileMark {
     let nanos = |seconds, part| i128::from(seconds) * 1_000_000_000 + i128::from(part);
     FileMark {
         device: metadata.dev(),

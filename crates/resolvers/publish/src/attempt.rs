@@ -203,11 +203,11 @@ impl Attempt {
             return Ok(result);
         }
         let parts: Vec<_> = text.parts().collect();
-        let parts = around.with(&parts);
-        let replaced = self
-            .files
-            .replace(&self.path, &parts, Overwrite::Only(mark))?;
-        let bytes = parts.iter().map(|part| part.len()).sum();
+        let file = around.with(&parts);
+        let replaced =
+            self.files
+                .replace_block(&self.path, &file, &parts, Overwrite::Only(mark))?;
+        let bytes = file.iter().map(|part| part.len()).sum();
         result = result.after_write(replaced, bytes);
         let repaired = mark != self.mark && self.header.is_some() && present != self.header;
         result.written = result.written.map(|written| Written {
@@ -233,7 +233,8 @@ impl Attempt {
             file
         };
         let rendering = self.render(rendering);
-        let bytes = crate::own_name::with_block(others, &rendering.text().to_vec());
+        let inside = rendering.text().to_vec();
+        let bytes = crate::own_name::with_block(others, &inside);
         let copy = if others.is_empty() {
             None
         } else {
@@ -248,9 +249,9 @@ impl Attempt {
                 }
             }
         };
-        let replaced = self
-            .files
-            .replace(&self.path, &[&bytes], Overwrite::Only(mark));
+        let replaced =
+            self.files
+                .replace_block(&self.path, &[&bytes], &[&inside], Overwrite::Only(mark));
         if let Err(failure) = &replaced
             && copy.is_some()
             && failure.keeps_old_file()

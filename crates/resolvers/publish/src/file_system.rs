@@ -7,7 +7,12 @@ use std::fmt;
 use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
-/// The file operations of the publisher. Every call follows symbolic links to their final target.
+use serde::{Deserialize, Serialize};
+
+use crate::container::Directory;
+use crate::root::io_error;
+
+/// The file operations of the publisher. Unless a call says otherwise, it follows symbolic links.
 pub trait Files: fmt::Debug + Send + Sync + 'static {
     /// Removes the temporary files that a killed process left beside `path`, and returns their number.
     fn clean(&self, path: &Path) -> io::Result<usize>;
@@ -23,6 +28,29 @@ pub trait Files: fmt::Debug + Send + Sync + 'static {
         parts: &[&[u8]],
         overwrite: Overwrite,
     ) -> Result<Replaced, ReplaceError>;
+    /// As [`Files::replace`], for a `file` in which only the block with the `rendering` is the caller's.
+    fn replace_block(
+        &self,
+        path: &Path,
+        file: &[&[u8]],
+        _rendering: &[&[u8]],
+        overwrite: Overwrite,
+    ) -> Result<Replaced, ReplaceError> {
+        self.replace(path, file, overwrite)
+    }
+
+    /// Opens a file in a directory that a container can change, too. It follows no link.
+    fn open_contained(&self, path: &Path) -> io::Result<Box<dyn ReadSeek>> {
+        let (directory, name) = Directory::of_file(path)?;
+        Ok(Box::new(directory.published(&name)?))
+    }
+
+    /// Replaces such a file.
+    fn replace_contained(&self, path: &Path, content: Content<'_>) -> io::Result<()> {
+        let (directory, name) = Directory::of_file(path)?;
+        directory.replace(&name, content, None)
+    }
+
     /// As [`Files::replace`] for any present file, with a content that need not fit into memory.
     fn replace_with(&self, path: &Path, content: Content<'_>) -> Result<(), ReplaceError> {
         self.replace(path, &[&collect(path, content)?], Overwrite::Anything)
@@ -68,7 +96,7 @@ pub trait ReadSeek: Read + Seek + Send {}
 impl<T: Read + Seek + Send> ReadSeek for T {}
 
 /// Which present file a replacement may overwrite.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Overwrite {
     /// Any file.
     Anything,
@@ -77,7 +105,7 @@ pub enum Overwrite {
 }
 
 /// Metadata that change with the file: its place, size and times.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileMark {
     pub device: u64,
     /// The inode on that device.
@@ -91,27 +119,38 @@ pub struct FileMark {
 }
 
 /// The result of a replacement.
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct Replaced {
     /// The new file's metadata when the call returned.
     pub mark: FileMark,
     /// Why the file was overwritten in place instead of replaced by a rename, if so: a reader may have seen a part of
     /// it.
+    #[serde(with = "io_error::optional")]
     pub in_place: Option<io::Error>,
     /// Why the directory could not be flushed, if so: readers have the new file, but a power cut could restore the old
     /// one.
+    #[serde(with = "io_error::optional")]
     pub not_flushed: Option<io::Error>,
 }
 
 /// Why a file was not replaced. The old file is unchanged, except after [`ReplaceError::Torn`].
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum ReplaceError {
+    /// The root service does not answer, or the file or its content is not permitted.
+    #[error("cannot write {path}: {why}")]
+    Refused {
+        /// The path as configured.
+        path: PathBuf,
+        /// The cause, with the next step if there is one.
+        why: String,
+    },
     /// The path cannot be resolved to its final target.
     #[error("cannot follow {path} to the file it names")]
     Resolve {
         /// The path as configured.
         path: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The target is not a regular file.
@@ -120,7 +159,7 @@ pub enum ReplaceError {
         /// The final target.
         path: PathBuf,
         /// Its kind, such as "directory".
-        kind: &'static str,
+        kind: String,
     },
     /// Another process has changed the file since it was read.
     #[error("another process changed {path} at the same time")]
@@ -134,6 +173,7 @@ pub enum ReplaceError {
         /// The directory of the final target.
         directory: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The new file cannot get the owner, group or mode of the old one.
@@ -141,8 +181,9 @@ pub enum ReplaceError {
     Keep {
         /// The final target.
         path: PathBuf,
-        what: &'static str,
+        what: String,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The new file cannot be written or flushed.
@@ -151,6 +192,7 @@ pub enum ReplaceError {
         /// The final target.
         path: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The new file cannot be renamed over the old one.
@@ -159,6 +201,7 @@ pub enum ReplaceError {
         /// The final target.
         path: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// A file that can only be overwritten in place could not be written. Its old content was restored.
@@ -167,6 +210,7 @@ pub enum ReplaceError {
         /// The final target.
         path: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The same, and the old content could not be restored. The file may be incomplete until the next attempt succeeds.
@@ -175,6 +219,7 @@ pub enum ReplaceError {
         /// The final target.
         path: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
     /// The copy was written, but could be lost in a power cut.
@@ -183,11 +228,20 @@ pub enum ReplaceError {
         /// The directory of the final target.
         directory: PathBuf,
         #[source]
+        #[serde(with = "io_error")]
         cause: io::Error,
     },
 }
 
 impl ReplaceError {
+    /// [`Self::Refused`] for the file at `path`.
+    pub fn refused(path: &Path, why: impl fmt::Display) -> Self {
+        Self::Refused {
+            path: path.to_owned(),
+            why: why.to_string(),
+        }
+    }
+
     /// Whether the old file is unchanged.
     pub(super) fn keeps_old_file(&self) -> bool {
         !matches!(self, Self::Torn { .. })
@@ -221,6 +275,7 @@ impl ReplaceError {
             None if matches!(self, Self::Changed { .. }) => {
                 format!("{self}; the node retries and keeps the change of the other process")
             }
+            None if matches!(self, Self::Refused { .. }) => self.to_string(),
             None => format!("{self}; name a file in {setting}"),
             Some(cause) => format!("{self}: {cause}; {}", advice(cause, setting)),
         }
@@ -228,7 +283,7 @@ impl ReplaceError {
 
     fn cause(&self) -> Option<&io::Error> {
         match self {
-            Self::NotAFile { .. } | Self::Changed { .. } => None,
+            Self::Refused { .. } | Self::NotAFile { .. } | Self::Changed { .. } => None,
             Self::Resolve { cause, .. }
             | Self::Create { cause, .. }
             | Self::Keep { cause, .. }

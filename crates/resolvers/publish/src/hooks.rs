@@ -30,6 +30,7 @@ use super::{FileHash, Published, reached};
 use crate::container::Delivery;
 use crate::lease_file::LeaseFileState;
 use crate::limits;
+use crate::root::{HookCall, Returns};
 
 pub mod by_hand;
 mod delivering;
@@ -178,6 +179,7 @@ pub async fn run(
     let mut rest_ends = None;
     let mut retry_at = None;
     let (mut fed, mut leases_fed) = (true, true);
+    let mut root = Returns::from_now();
     loop {
         let due = notified.due(&published.borrow_and_update());
         if due.iter().any(|due| due.event == Event::Success) {
@@ -218,6 +220,7 @@ pub async fn run(
                 runner.failed = hooks.map(|(place, _)| place).collect();
                 retry_at = Some(rest_ends.unwrap_or_else(Instant::now));
             }
+            () = root.next() => retry_at = retry_at.map(|_| Instant::now()),
             changed = published.changed(), if fed => fed = changed.is_ok(),
             changed = lease_file.changed(), if leases_fed => leases_fed = changed.is_ok(),
         }
@@ -393,6 +396,34 @@ fn facts(node: &str, file: &Path, entries: String, what: &Due) -> Facts {
         ("ROUTER_HOSTS_NODE", node.to_owned()),
         ("ROUTER_HOSTS_FILE", file.display().to_string()),
     ]
+}
+
+/// The facts of a `hook` that the root service runs for `node`. `error` is why the hosts `file` cannot be written.
+pub fn checked_facts(
+    hook: &Hook,
+    call: &HookCall,
+    node: &str,
+    file: &Path,
+    error: String,
+) -> Facts {
+    let what = Due {
+        event: hook.event,
+        revision: Revision::new(call.revision),
+        error,
+        coalesced: 0,
+    };
+    let entries = call.entries.map(|count| count.to_string());
+    facts(node, file, entries.unwrap_or_default(), &what)
+}
+
+/// The request for the root service to run `hook`. Of the `facts`, it has only the numbers.
+pub(crate) fn call_of(hook: &Hook, facts: &Facts) -> HookCall {
+    let [_, (_, entries), _, (_, revision), _, _] = facts;
+    HookCall {
+        name: hook.name.clone(),
+        revision: revision.parse().unwrap_or_default(),
+        entries: entries.parse().ok(),
+    }
 }
 
 /// Names and values that a hook gets in its environment.

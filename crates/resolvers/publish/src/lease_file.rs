@@ -23,6 +23,8 @@ use tracing::{debug, error, info, warn};
 use super::backoff::WriteSchedule;
 use super::{FileMark, Files, Overwrite, PublishError, ReplaceError, Work, current_file, reached};
 use crate::limits::{FILE_CHECK, LEASE_FILE_DEBOUNCE};
+use crate::outputs::{FileKind, check};
+use crate::root::Returns;
 
 /// The file. Its clones write one after the other.
 #[derive(Clone, Debug)]
@@ -82,6 +84,7 @@ pub async fn run(
     // The texts are not numbered: after a failure, a new one waits for the retry, too.
     let unnumbered = Revision::default();
     let (mut due, mut fed) = (Some(Instant::now()), true);
+    let mut root = Returns::from_now();
     loop {
         tokio::select! {
             biased;
@@ -90,6 +93,7 @@ pub async fn run(
                 fed = changed.is_ok();
                 due = schedule.next(unnumbered).or_else(|| Some(Instant::now()));
             }
+            () = root.next() => due = Some(Instant::now()),
             () = reached(due) => {
                 due = None;
                 let Some(newest) = text.borrow().clone() else {
@@ -160,6 +164,11 @@ impl LeaseFile {
         let (_, old) = present.flatten().unzip();
         let old = String::from_utf8_lossy(old.as_deref().unwrap_or_default());
         let (leases, aliases) = old.split_at(old.find(ALIASES_HEADER).unwrap_or(old.len()));
+        // Lines that another program has added would get the whole file refused.
+        let [leases, aliases] = [leases, aliases].map(|part| {
+            let checked = check(FileKind::Leases, &[part.as_bytes()]);
+            checked.map_or("", |()| part)
+        });
         let leases = content.leases.as_deref().unwrap_or(leases);
         let text = [leases, content.aliases.as_deref().unwrap_or(aliases)].concat();
         let is_written = match is_partial {

@@ -49,9 +49,12 @@ pub mod limits;
 pub mod memory;
 pub mod mounts;
 mod output;
+pub mod outputs;
 pub mod own_name;
+pub mod readable;
 pub mod reservation_file;
 pub mod resolver_settings;
+pub mod root;
 pub mod servers_file;
 mod target_path;
 pub mod unbound;
@@ -111,7 +114,7 @@ pub struct Written {
 pub const AHEAD: &str = "ahead of this node, and stays until the node has caught up";
 
 /// Which part of the file the node writes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
     /// The lines between two markers. A file without markers gets them at its end. This is the default, because
@@ -249,6 +252,7 @@ pub async fn run(
     let outdated = Arc::clone(&options.outdated);
     let (mut own, turn) = (options.own.clone(), options.turn.clone());
     let mut entries = options.entries.clone();
+    let mut root = root::Returns::from_now();
     stop.run_until_cancelled(until_read(&entries)).await;
     let mut output = Output::new(files, options, published).await;
     output.clean().await?;
@@ -262,6 +266,7 @@ pub async fn run(
                 return output.leave_to_list(served(&mut source, &mut own)).await;
             }
             () = outdated.notified() => output.forget_revision(),
+            () = root.next() => output.retry_now(),
             () = reached(due) => {
                 let large = Some(served(&mut source, &mut own)).filter(|it| it.len() >= limits::LARGE_FILE_HOSTS);
                 if let Some((turn, revision)) = turn.as_ref().zip(large.map(|it| it.revision())) {

@@ -71,6 +71,9 @@ pub(crate) const HOOK_OUTPUT_TIME: Duration = Duration::from_millis(500);
 /// Largest hosts file that is read, 512 MiB: a million hosts of 500 bytes. A larger file is no hosts file.
 pub(crate) const OUTPUT_BYTES_MAX: u64 = 512 * 1024 * 1024;
 
+/// Largest other file for a resolver, 64 MiB: a million lines of 64 bytes.
+pub(crate) const OTHER_OUTPUT_BYTES_MAX: u64 = 64 * 1024 * 1024;
+
 /// Names outside the block that a warning lists; it counts the rest.
 pub(crate) const SHADOWS_SHOWN: usize = 5;
 

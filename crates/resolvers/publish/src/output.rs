@@ -252,6 +252,14 @@ impl Output {
         });
     }
 
+    /// Makes a complete attempt due at once, because the cause of the last failures is gone.
+    pub(super) fn retry_now(&mut self) {
+        self.schedule = WriteSchedule::new(self.options.debounce);
+        if let Some(state) = &mut self.state {
+            state.rendering = None;
+        }
+    }
+
     pub(super) fn next_check(&self) -> Instant {
         self.next_check
     }

@@ -8,14 +8,14 @@ mod served;
 
 pub use served::{served, served_by};
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, ErrorKind, Read as _};
 use std::mem;
 use std::net::{IpAddr, SocketAddr};
-use std::os::unix::fs::MetadataExt as _;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use dns::ShortNames;
 use dns::own_lines::{OwnLine, lines_of_dnsmasq};
@@ -32,6 +32,8 @@ use crate::hooks::reload::{self, DNSMASQ};
 use crate::limits::{
     SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
 };
+use crate::readable::{self, Status};
+use crate::root::{self, Request, Returns};
 use crate::{FileMark, Files as _, RealFiles, Work};
 
 /// The settings of the dnsmasq beside a node.
@@ -75,6 +77,12 @@ pub const USUAL: &str = "/etc/dnsmasq.conf";
 /// The option that the service of Debian passes as an argument.
 const DEBIAN: &str = "conf-dir=/etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new";
 
+/// The file from which that service takes further arguments.
+pub const DEBIAN_DEFAULTS: &str = "/etc/default/dnsmasq";
+
+/// The beginning of the line with these arguments.
+pub const DEBIAN_OPTIONS: &str = "DNSMASQ_OPTS=";
+
 /// The directory in which OpenWrt generates a file `dnsmasq.conf.NAME` for each instance.
 const OPENWRT: &str = "/var/etc";
 
@@ -89,16 +97,23 @@ impl Search {
         work: Work,
     ) -> Result<(), JoinError> {
         let mut marks = Marks::new();
+        let mut root = Returns::from_now();
         loop {
             let (search, found) = (self.clone(), found.clone());
             marks = run_blocking(work, move || search.update(marks, &found)).await?;
-            sleep(SETTINGS_CHECK).await;
+            tokio::select! {
+                biased;
+                () = root.next() => marks.clear(),
+                () = sleep(SETTINGS_CHECK) => {}
+            }
         }
     }
 
     fn update(&self, marks: Marks, found: &watch::Sender<Option<Arc<ResolverSettings>>>) -> Marks {
         let is_first = marks.is_empty();
-        if !is_first && marks.iter().all(|(path, last)| mark(path) == *last) {
+        // Without the root service, a file may seem changed that is only out of reach.
+        if !is_first && (root::is_absent() || marks.iter().all(|(path, last)| mark(path) == *last))
+        {
             return marks;
         }
         let mut reader = Reader::below(&self.root);
@@ -107,6 +122,21 @@ impl Search {
             found.send_replace(newest.map(Arc::new));
         }
         reader.marks
+    }
+
+    /// All sets among which it chooses, and the paths that were looked at for them, with their metadata.
+    pub fn all_sets(&self) -> (Vec<Settings>, Marks) {
+        let mut reader = Reader::below(&self.root);
+        let mut sets = Vec::new();
+        if let Some(delivery) = &self.container {
+            sets.push(reader.set_in(delivery).settings);
+        }
+        let of_container = mem::take(&mut reader.marks);
+        reader.container = None;
+        for main in reader.main_files() {
+            sets.push(reader.set_of(&main).settings);
+        }
+        (sets, [of_container, reader.marks].concat())
     }
 
     /// The set that names the servers file, or else reads the hosts file, or else could not be read completely.
@@ -221,10 +251,7 @@ pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
         .reservation_paths()
         .filter(|it| Some(*it) != ours)
         .flat_map(|path| {
-            let entries = fs::read_dir(path).into_iter().flatten().flatten();
-            let entries = entries.filter(|it| is_included(&it.file_name().to_string_lossy(), &[]));
-            let mut files = Vec::from_iter(entries.take(SETTINGS_FILES_MAX).map(|it| it.path()));
-            files.sort();
+            let mut files = included_files(path, &[]);
             files.push(path.to_owned());
             files
         });
@@ -238,22 +265,47 @@ pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
     all
 }
 
+/// The first files that dnsmasq reads in a directory with these `filters`, sorted; none if it cannot be listed.
+pub(crate) fn included_files(directory: &Path, filters: &[&str]) -> Vec<PathBuf> {
+    let mut files = readable::list(directory).unwrap_or_default();
+    files.retain(|file| {
+        is_included(
+            &file.file_name().unwrap_or_default().to_string_lossy(),
+            filters,
+        )
+    });
+    files.truncate(SETTINGS_FILES_MAX);
+    files
+}
+
 /// When dnsmasq or Pi-hole has last written its process id.
 pub fn start_time(settings: &Settings) -> Option<SystemTime> {
+    pid_files(settings).filter_map(|file| modified(&file)).max()
+}
+
+/// The files in which a dnsmasq or Pi-hole with these settings may have its process id.
+pub fn pid_files(settings: &Settings) -> impl Iterator<Item = PathBuf> {
     let named = settings.paths_of(PathOption::PidFile).map(PathBuf::from);
-    let of_service = fs::read_dir("/var/run/dnsmasq")
-        .into_iter()
-        .flatten()
-        .flatten();
-    let of_service = of_service.map(|it| it.path());
-    let of_service = of_service.filter(|it| it.extension().is_some_and(|it| it == "pid"));
+    let mut of_service = readable::list(Path::new("/var/run/dnsmasq")).unwrap_or_default();
+    of_service.retain(|file| file.extension().is_some_and(|extension| extension == "pid"));
     let usual = ["/var/run/dnsmasq.pid", "/run/pihole-FTL.pid"].map(PathBuf::from);
-    let pid_files = named.chain(of_service).chain(usual);
-    pid_files.filter_map(|it| modified(&it)).max()
+    named.chain(of_service).chain(usual)
 }
 
 fn modified(path: &Path) -> Option<SystemTime> {
-    fs::metadata(path).and_then(|it| it.modified()).ok()
+    readable::status(path).ok().map(Status::modified)
+}
+
+/// The command line of the dnsmasq of Debian's service below `root`, with a NUL after each word; `None` unless it runs.
+pub fn running_arguments(root: &Path) -> Option<String> {
+    let id = text(&root.join(DNSMASQ.pid_file.trim_start_matches('/')));
+    let id: u32 = id.trim().parse().ok()?;
+    let words = match root::service() {
+        // The unit of the node hides other processes.
+        Some(service) => service.ask::<Option<String>>(&Request::Arguments).ok()??,
+        None => text(&root.join(format!("proc/{id}/cmdline"))),
+    };
+    words.contains("dnsmasq\0").then_some(words)
 }
 
 /// Whether options for DHCP have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads none. The files that OpenWrt and
@@ -271,12 +323,7 @@ pub fn needs_restart(
     let included = found
         .settings
         .directories()
-        .flat_map(|(directory, filters)| {
-            let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-            let entries =
-                entries.filter(move |it| is_included(&it.file_name().to_string_lossy(), &filters));
-            entries.take(SETTINGS_FILES_MAX).map(|it| it.path())
-        });
+        .flat_map(|(directory, filters)| included_files(directory, &filters));
     let is_later = |path: &Path| modified(path) > Some(started);
     let files = found
         .settings
@@ -284,18 +331,12 @@ pub fn needs_restart(
         .map(PathBuf::from);
     let files = files.filter(|it| !it.starts_with(OPENWRT) && it != Path::new(PIHOLE));
     // A file can have any date, also one in the future. The kernel sets the time of its last change.
-    let is_changed = |it: fs::Metadata| {
-        let time = UNIX_EPOCH
-            + Duration::new(
-                it.ctime().unsigned_abs(),
-                it.ctime_nsec().try_into().unwrap_or(0),
-            );
-        time > started && time.elapsed().is_ok()
-    };
+    let is_changed =
+        |status: Status| status.changed() > started && status.changed().elapsed().is_ok();
     let later = Vec::from_iter(
         files
             .chain(included)
-            .filter(|it| is_later(it) && fs::metadata(it).is_ok_and(is_changed)),
+            .filter(|it| is_later(it) && readable::status(it).is_ok_and(is_changed)),
     );
     // Pi-hole writes in its directory all the time.
     let has_later_directory = found
@@ -368,7 +409,7 @@ pub fn is_generated_hosts(text: &str) -> bool {
 }
 
 /// The paths that were looked at, with their metadata before the reading.
-pub(crate) type Marks = Vec<(PathBuf, Option<FileMark>)>;
+pub type Marks = Vec<(PathBuf, Option<FileMark>)>;
 
 /// Reads one set of files after the other.
 struct Reader<'a> {
@@ -436,18 +477,14 @@ impl<'a> Reader<'a> {
 
     /// The arguments of Debian's service that concern DHCP: those of its process, or else those for its next start.
     fn dhcp_arguments(&mut self) -> Settings {
-        let [id, defaults] =
-            [DNSMASQ.pid_file, "/etc/default/dnsmasq"].map(|it| text(&self.look_at(Path::new(it))));
-        let running = id
-            .trim()
-            .parse()
-            .map(|id: u32| text(&self.root.join(format!("proc/{id}/cmdline"))));
-        let running = running.ok().filter(|it| it.contains("dnsmasq\0"));
+        self.look_at(Path::new(DNSMASQ.pid_file));
+        let defaults = text(&self.look_at(Path::new(DEBIAN_DEFAULTS)));
+        let running = running_arguments(self.root);
         let next = || {
             defaults
                 .lines()
                 .rev()
-                .find_map(|it| it.trim().strip_prefix("DNSMASQ_OPTS="))
+                .find_map(|it| it.trim().strip_prefix(DEBIAN_OPTIONS))
         };
         let words = running
             .as_deref()
@@ -551,8 +588,8 @@ impl<'a> Reader<'a> {
             self.report(path, TOO_MUCH);
             return Ok(files);
         }
-        for entry in fs::read_dir(self.look_at(path))? {
-            let file = path.join(entry?.file_name());
+        for entry in readable::list(&self.look_at(path))? {
+            let file = path.join(entry.file_name().unwrap_or_default());
             if files.len() < SETTINGS_FILES_MAX && is_wanted(&file) {
                 files.insert(files.partition_point(|other| *other < file), file);
             }
@@ -583,18 +620,19 @@ const TOO_MUCH: &str = "is not read: the limits are 256 files, 256 KiB in one an
 
 /// The beginning of a file, one byte beyond the limit; `None` unless it is a regular file.
 fn beginning(path: &Path) -> io::Result<Option<String>> {
-    match fs::metadata(path) {
-        Ok(metadata) if metadata.is_file() => {}
+    match readable::status(path) {
+        Ok(status) if status.is_file() => {}
         Err(cause) if cause.kind() != ErrorKind::NotFound => return Err(cause),
         _ => return Ok(None),
     }
-    let (file, mut bytes) = (File::open(path)?, Vec::new());
+    let (file, mut bytes) = (readable::open(path)?, Vec::new());
     file.take(SETTINGS_FILE_BYTES_MAX as u64 + 1)
         .read_to_end(&mut bytes)?;
     Ok(Some(String::from_utf8_lossy(&bytes).into_owned()))
 }
 
-pub(crate) fn mark(path: &Path) -> Option<FileMark> {
+/// The metadata of the file at `path`; `None` if it is missing or out of reach.
+pub fn mark(path: &Path) -> Option<FileMark> {
     RealFiles::new().mark(path).ok().flatten()
 }
 

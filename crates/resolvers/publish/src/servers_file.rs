@@ -25,6 +25,7 @@ use super::lease_file::has_bytes;
 use super::resolver_settings::{ResolverSettings, short_names};
 use super::{FileMark, Files, Overwrite, current_file};
 use crate::limits::{PORT_TEST_WAIT, SETTINGS_CHECK, SETTINGS_WAIT};
+use crate::outputs::{FileKind, check};
 
 /// Where the file is, and what its lines depend on besides the hosts.
 #[derive(Clone, Debug)]
@@ -276,11 +277,15 @@ impl Writer {
 /// Why the file cannot be read or written, with its path.
 pub fn park(files: &dyn Files, path: &Path, server: SocketAddr) -> Result<bool, String> {
     match current_file::read(files, path).map_err(|cause| chain(&cause))? {
-        Some((_, bytes)) => write(
-            files,
-            path,
-            &routes::parked(&String::from_utf8_lossy(&bytes), server),
-        ),
+        Some((_, bytes)) => {
+            // A line that another program has added would get the whole file refused.
+            let text = String::from_utf8_lossy(&bytes);
+            let lines = text.split_inclusive('\n');
+            let own = String::from_iter(
+                lines.filter(|line| check(FileKind::Servers, &[line.as_bytes()]).is_ok()),
+            );
+            write(files, path, &routes::parked(&own, server))
+        }
         None => Ok(false),
     }
 }

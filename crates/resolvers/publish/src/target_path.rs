@@ -3,13 +3,14 @@
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Metadata, OpenOptions, Permissions};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::process;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::ReplaceError;
 use super::file_system::{Content, write_durably};
+use super::readable::Status;
 
 /// An output path after following its symbolic links.
 pub(super) struct TargetPath {
@@ -57,10 +58,13 @@ impl TargetPath {
                 cause,
             }
         })?;
-        match old.as_ref().and_then(kind_if_not_a_file) {
+        match old
+            .as_ref()
+            .and_then(|old| Status::of(old).kind_if_not_a_file())
+        {
             Some(kind) => Err(ReplaceError::NotAFile {
                 path: self.target.clone(),
-                kind,
+                kind: kind.to_owned(),
             }),
             None => Ok(old),
         }
@@ -90,7 +94,8 @@ impl TargetPath {
     /// Gives the new file the attributes of the old one, whatever the umask. The owner comes first: changing it may
     /// clear bits of the mode.
     fn keep_attributes(&self, new: &File, old: Option<&Metadata>) -> Result<(), ReplaceError> {
-        let error = |what| {
+        let error = |what: &str| {
+            let what = what.to_owned();
             let path = self.target.clone();
             move |cause| ReplaceError::Keep { path, what, cause }
         };
@@ -225,21 +230,6 @@ fn directory_of(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.is_empty() => parent,
         _ => Path::new("."),
-    }
-}
-
-pub(super) fn kind_if_not_a_file(metadata: &Metadata) -> Option<&'static str> {
-    let kind = metadata.file_type();
-    if kind.is_file() {
-        None
-    } else if kind.is_dir() {
-        Some("directory")
-    } else if kind.is_fifo() {
-        Some("named pipe")
-    } else if kind.is_socket() {
-        Some("socket")
-    } else {
-        Some("device")
     }
 }
 

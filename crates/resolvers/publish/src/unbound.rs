@@ -18,6 +18,7 @@ mod redirects;
 mod runtime_names;
 pub mod settings;
 
+pub use control::{Command, perform};
 pub use edited::EditedNames;
 pub use runtime_names::names_beside_cluster;
 

@@ -15,6 +15,7 @@ mod router;
 mod watch;
 pub mod wire;
 
+pub use containers::container_claims;
 pub use exchange::ShareError;
 
 pub(crate) use network::routes;

@@ -5,6 +5,8 @@
 
 mod git;
 
+pub use git::is_tracked;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::Path;
@@ -199,7 +201,7 @@ impl OwnEntries {
         let files = by_file.into_iter().map(|(path, names)| EntryFile {
             path: path.display().to_string(),
             names: names.into_iter().collect(),
-            is_tracked: git::is_tracked(path),
+            is_tracked: is_tracked(path),
         });
         files.collect()
     }

@@ -56,13 +56,6 @@ impl Parking {
         })
     }
 
-    /// For a caller that reloads the resolver itself.
-    #[must_use]
-    pub fn without_hooks(mut self) -> Self {
-        self.hooks.clear();
-        self
-    }
-
     /// Parks the file, and returns whether it has changed. The hooks run only then. `own` is the state of the hosts file
     /// if this process has the data directory; otherwise no process may have it.
     ///

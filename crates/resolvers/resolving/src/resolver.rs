@@ -39,6 +39,7 @@ pub(crate) use ask::ask_as;
 pub use ask::{NoAnswer, ask, unique_name};
 pub use examine::Conflicts;
 pub use local_data::LocalDataWriter;
+pub use local_service::SilentContainer;
 pub use machine::Machine;
 pub use presence::Presence;
 pub use site_settings::forwards_back;

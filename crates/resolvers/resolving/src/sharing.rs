@@ -8,6 +8,7 @@ mod adapter;
 mod dhcp_server;
 mod keeper;
 mod own_names;
+pub mod pihole_files;
 mod pihole_list;
 mod provenance;
 mod replaced;

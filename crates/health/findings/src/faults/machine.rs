@@ -34,6 +34,8 @@ pub enum MachineFault {
     },
     /// Its disk is full, or nearly so. A write that fails is a fault of its own.
     DiskFull(LowSpace),
+    /// The root service does not answer its node.
+    RootServiceStopped(Machine),
     /// A service or a timer is not enabled. DNS works until the next boot.
     ServiceDisabled {
         unit: String,
@@ -152,6 +154,7 @@ impl MachineFault {
                 )
             }
             Self::DiskFull(space) => disk_full(node, space),
+            Self::RootServiceStopped(machine) => root_service_stopped(node, machine),
             Self::ServiceDisabled {
                 unit,
                 makes_backups,
@@ -246,6 +249,27 @@ fn disk_full(node: &str, space: &LowSpace) -> Description {
         .remarks(fact, remedy)
         .advised(": ")
         .announces((AlarmKind::DiskFull, node, Reporter::Node), ends)
+        .capitalized()
+}
+
+fn root_service_stopped(node: &str, machine: &Machine) -> Description {
+    let fact =
+        format!("the resolver of {node} gets no changes, because its root service does not answer");
+    let remedy = if machine.is_image {
+        Remedy::ByHand(format!("restart the container of {node}"))
+    } else {
+        machine.run(
+            Task::Restart("router-hosts-root"),
+            "restart the root service",
+        )
+    };
+    Code::RootServiceStopped
+        .degrades(fact, remedy)
+        .advised(": ")
+        .announces(
+            (AlarmKind::FileLate, node, Reporter::Node),
+            is_complete(node),
+        )
         .capitalized()
 }
 

@@ -24,6 +24,16 @@ pub(super) fn has_own_fault(node: &NodeStatus) -> bool {
     !node.problem.is_empty() && !only_waits
 }
 
+/// Replaces the findings that follow from the stopped root service of `node` by one finding with one remedy.
+pub(super) fn blame_root_service(node: &NodeStatus, all: &mut Vec<Finding>) {
+    if !node.services.iter().any(|report| report.lacks_root_service) {
+        return;
+    }
+    let subject = Subject::node(&node.name);
+    all.retain(|other| other.subject != subject || !other.describe().code.may_be_of_root_service());
+    all.push(subject.has(MachineFault::RootServiceStopped(wire::machine(node))));
+}
+
 pub(super) fn services(node: &NodeStatus) -> Vec<Finding> {
     let machine = wire::machine(node);
     // A node with its own directory has no services.

@@ -154,6 +154,9 @@ impl Survey {
         all.extend(reservations::conflicts(self));
         all.extend(reservations::leased_nodes(self));
         all.extend(self.outages.findings());
+        for node in each() {
+            machine::blame_root_service(node, &mut all);
+        }
         all.extend(self.unexplained_outages(&all));
         all
     }

@@ -9,13 +9,14 @@ use hosts::error_chain::chain;
 use hosts::trust::WebRoot;
 use hosts::{Address, Hostname, Projection, Timestamp, sort};
 use identity::issue::{Authority, PAGE_VALID, cross_certificates, write_private};
-use identity::pem_files::{read_certificates, read_key};
+use identity::pem_files::{PemFileError, parse_certificates, parse_key};
 use identity::x509::Certificate;
 use membership::certificates::{AuthorityKeys, certified_names};
 use monitoring::cluster_status::StatusCollector;
 use node_config::config::WebConfig;
 use node_config::data_dir::PKI;
 use parking_lot::Mutex;
+use publish::readable;
 use raft_store::blocking::run_blocking;
 use rustls::ServerConfig;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -327,8 +328,12 @@ fn configured(cert: &Path, key: &Path) -> Result<Chosen, String> {
         let (path, cause) = (path.display(), chain(error));
         format!("cannot use {path}: {cause}; see `cert` and `key` in the [web] table")
     };
-    let certificates = read_certificates(cert).map_err(|error| unusable(cert, &error))?;
-    let private = read_key(key).map_err(|error| unusable(key, &error))?;
+    // Often only root may read the files of an ACME client.
+    let open = |path: &Path| readable::open(path).map_err(PemFileError::from);
+    let certificates = open(cert).and_then(parse_certificates);
+    let certificates = certificates.map_err(|error| unusable(cert, &error))?;
+    let private = open(key).and_then(parse_key);
+    let private = private.map_err(|error| unusable(key, &error))?;
     let pair = pair(certificates, private).map_err(|error| unusable(key, &error))?;
     Ok(Chosen {
         key: Arc::new(pair),

@@ -6,10 +6,11 @@ use hosts_formats::plain_text;
 use identity::clock::Clock;
 use identity::issue::write_private;
 use node_config::data_dir::WEB_KEY;
+use publish::readable;
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{ErrorKind, Read as _};
-use std::os::unix::fs::PermissionsExt as _;
+
 use std::path::Path;
 
 /// Length of the key in hexadecimal digits: 256 bits.
@@ -43,8 +44,8 @@ pub(super) fn cookie_key(data_dir: &Path, clock: &dyn Clock) -> Result<Sha256, S
 pub(super) fn tokens(path: &Path) -> Result<BTreeMap<Sha256, Actor>, String> {
     let shown = path.display();
     let unreadable = |cause| format!("cannot read {shown}: {cause}");
-    let file = File::open(path).map_err(unreadable)?;
-    if file.metadata().map_err(unreadable)?.permissions().mode() & 0o007 != 0 {
+    let file = readable::open(path).map_err(unreadable)?;
+    if readable::status(path).map_err(unreadable)?.mode & 0o007 != 0 {
         return Err(format!(
             "other users have access to the tokens in {shown}: run `chmod 600 {shown}`"
         ));
@@ -93,6 +94,7 @@ pub fn parse_tokens(text: &str) -> Result<BTreeMap<Sha256, Actor>, usize> {
 mod tests {
     use super::*;
     use identity::clock::SystemClock;
+    use std::os::unix::fs::PermissionsExt as _;
 
     const TOKEN: &str = "0123456789abcdef0123456789abcdef";
 

@@ -50,4 +50,4 @@ impl<'a> File<'a> {
 }
 
 /// dnsmasq ignores the case. `*` is for a query with the name of the wildcard itself.
-const LAST_CHARACTERS: &str = "abcdefghijklmnopqrstuvwxyz0123456789-_*";
+pub(super) const LAST_CHARACTERS: &str = "abcdefghijklmnopqrstuvwxyz0123456789-_*";

@@ -336,7 +336,12 @@ mod tests {
     use hosts::{Command, HostEdit, HostFields, Origin};
 
     fn files(rows: &str, settings: &str) -> RouterFiles {
-        for_router(&projection(rows), &Settings::of_file(settings), true)
+        let files = for_router(&projection(rows), &Settings::of_file(settings), true);
+        for line in files.records.lines() {
+            let name = crate::routes::name_in_directive(line);
+            assert!(name.is_some(), "root would refuse {line}");
+        }
+        files
     }
 
     #[test]

@@ -20,6 +20,11 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
     .servers_file();
     let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\nserver=/loop.router-hosts-check.internal/127.0.0.1#5300\n";
     assert!(routes.starts_with(&format!("{HEADER}{sample}")), "{routes}");
+    for text in [&routes, &parked(&routes, PORT.parse().unwrap())] {
+        for line in text.lines().skip(1) {
+            assert!(name_in_route(line).is_some(), "root would refuse {line}");
+        }
+    }
     routes
 }
 

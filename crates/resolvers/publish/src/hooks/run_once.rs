@@ -7,9 +7,8 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, error, info};
 
-use super::delivering::Delivering;
-use super::{Action, Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
-use crate::container::Delivery;
+use super::{Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
+
 use crate::limits;
 
 /// Runs `hook` for `revision`, which covers `coalesced` earlier writes, too. `stop` kills it.
@@ -22,11 +21,7 @@ pub async fn run_once(
     coalesced: u64,
 ) -> HookRun {
     let began = Instant::now();
-    let started = match &hook.command {
-        Action::Line(line) => shell.start(line, facts),
-        Action::Deliver(delivery) => Ok(Delivering::start(Delivery::clone(delivery))),
-    };
-    let (result, ended) = match started {
+    let (result, ended) = match shell.start_hook(hook, facts) {
         Ok(running) => watch(stop, running, hook.timeout).await,
         Err(cause) => (HookResult::NotRun(cause.to_string()), None),
     };

@@ -10,12 +10,15 @@ use std::{fmt, io};
 
 use futures::future::BoxFuture;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
+use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::unix::pipe;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{sleep, timeout};
 
-use super::Facts;
+use super::delivering::Delivering;
+use super::{Action, Facts, Hook};
+use crate::container::Delivery;
 use crate::limits;
 
 /// Starts commands.
@@ -23,6 +26,14 @@ pub trait Shell: fmt::Debug + Send + Sync + 'static {
     /// Starts `command` with `facts` added to its environment, without input, and with captured output. Does not wait
     /// for its end.
     fn start(&self, command: &str, facts: &Facts) -> io::Result<Box<dyn Running>>;
+
+    /// Starts what `hook` does.
+    fn start_hook(&self, hook: &Hook, facts: &Facts) -> io::Result<Box<dyn Running>> {
+        match &hook.command {
+            Action::Line(line) => self.start(line, facts),
+            Action::Deliver(delivery) => Ok(Delivering::start(Delivery::clone(delivery))),
+        }
+    }
 }
 
 /// A started command. If dropped, it is killed with its process group.
@@ -35,7 +46,7 @@ pub trait Running: fmt::Debug + Send {
 }
 
 /// The result of a command.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ended {
     /// Its exit status or signal.
     pub how: ExitKind,
@@ -48,7 +59,7 @@ pub struct Ended {
 }
 
 /// How a process ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExitKind {
     /// It exited with this status.
     Exited(i32),

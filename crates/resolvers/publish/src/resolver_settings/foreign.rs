@@ -1,11 +1,10 @@
 //! The names that dnsmasq has beside those of the node: from its settings, and from other lines of hosts files.
 
-use super::{Marks, ResolverSettings, SETTINGS_FILES_MAX, mark};
+use super::{Marks, ResolverSettings, included_files, mark};
 use crate::{RealFiles, current_file};
 use dns::own_lines::{OwnLine, Place, expansion, of_hosts_line};
-use dnsmasq::is_included;
+
 use hosts_formats::{block, render};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -28,10 +27,7 @@ impl Entries {
         let mut files = Vec::from_iter(own);
         if let Some(ResolverSettings { settings, .. }) = found.as_deref() {
             for path in settings.hosts_paths() {
-                let inside = fs::read_dir(path).into_iter().flatten().flatten();
-                let inside =
-                    inside.filter(|it| is_included(&it.file_name().to_string_lossy(), &[]));
-                files.extend(inside.take(SETTINGS_FILES_MAX).map(|it| it.path()));
+                files.extend(included_files(path, &[]));
                 files.push(path.into());
             }
         }

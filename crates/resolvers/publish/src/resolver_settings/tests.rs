@@ -1,4 +1,6 @@
 use super::*;
+use std::fs::File;
+use std::time::Duration;
 use tempfile::TempDir;
 
 /// A root directory, and the search in it.

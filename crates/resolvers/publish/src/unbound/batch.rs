@@ -3,7 +3,7 @@
 //! Unbound puts a record into the closest zone, and never moves it. A new zone hides the records below its name, and a
 //! removed zone takes its records along. So the user's records are sent again with each zone.
 
-use super::control::{self, Error, Version};
+use super::control::{self, Command, Error, Version};
 use super::redirects::{REDIRECT, Redirects};
 use super::settings::{Settings, domains_of};
 use hosts_formats::unbound::ZoneType;
@@ -166,14 +166,14 @@ impl Batch {
     /// Sends all commands, also after a rejected line: no zone may stay closed.
     pub(super) fn send(&self, socket: &Path) -> Result<(), Error> {
         let commands = [
-            ("local_datas_remove", &self.moved_names),
-            ("local_zones_remove", &self.ended_redirects),
-            ("local_zones", &self.zones),
-            ("local_zones_remove", &self.old_zones),
-            ("local_datas_remove", &self.emptied_names),
-            ("local_datas", &self.records),
-            ("local_datas_remove", &self.old_records),
-            ("local_zones", &self.reopened_zones),
+            (Command::RemoveData, &self.moved_names),
+            (Command::RemoveZones, &self.ended_redirects),
+            (Command::AddZones, &self.zones),
+            (Command::RemoveZones, &self.old_zones),
+            (Command::RemoveData, &self.emptied_names),
+            (Command::AddData, &self.records),
+            (Command::RemoveData, &self.old_records),
+            (Command::AddZones, &self.reopened_zones),
         ];
         control::send_all(socket, &commands)
     }

@@ -1,10 +1,83 @@
 //! Sends commands to the control socket of Unbound, as `unbound-control` does (`daemon/remote.c` of Unbound).
 
+use crate::outputs::is_localhost;
+use crate::root::{self, Request};
 use findings::faults::resolver::Difference;
+use hosts_formats::unbound::LocalRecord;
+use serde::{Deserialize, Serialize};
 use std::io::{self, Read as _, Write as _};
+use std::net::IpAddr;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+/// The commands that a node needs. None of them changes a setting, or makes Unbound write a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Command {
+    Status,
+    GetChroot,
+    ListData,
+    Reload,
+    /// Its lines are `NAME TYPE`.
+    AddZones,
+    /// Its lines are names.
+    RemoveZones,
+    /// Its lines are records, as in a zone file.
+    AddData,
+    /// Its lines are names or records.
+    RemoveData,
+}
+
+impl Command {
+    const fn text(self) -> &'static str {
+        match self {
+            Self::Status => "status",
+            Self::GetChroot => "get_option chroot",
+            Self::ListData => "list_local_data",
+            Self::Reload => "reload_keep_cache",
+            Self::AddZones => "local_zones",
+            Self::RemoveZones => "local_zones_remove",
+            Self::AddData => "local_datas",
+            Self::RemoveData => "local_datas_remove",
+        }
+    }
+
+    /// The bytes for Unbound's socket; `None` if a line is none of this command.
+    pub fn request(self, lines: &[String]) -> Option<String> {
+        if !lines.iter().all(|line| self.takes(line)) {
+            return None;
+        }
+        // The version of the protocol comes first, and a line with EOT last.
+        let mut request = format!("UBCT1 {}\n", self.text());
+        match self {
+            Self::Status | Self::GetChroot | Self::ListData | Self::Reload => {}
+            Self::AddZones | Self::RemoveZones | Self::AddData | Self::RemoveData => {
+                request.extend(lines.iter().flat_map(|line| [line, "\n"]));
+                request += "\x04\n";
+            }
+        }
+        Some(request)
+    }
+
+    /// A record can be one of the user's settings, in any spelling. So Unbound judges its data.
+    fn takes(self, line: &str) -> bool {
+        if line.contains(|letter: char| letter.is_control() && letter != '\t') {
+            return false;
+        }
+        let record = LocalRecord::parse(line);
+        let is_free = !record.name.is_empty() && !is_localhost(record.name);
+        let words = line.split_whitespace().count();
+        match self {
+            Self::Status | Self::GetChroot | Self::ListData | Self::Reload => false,
+            Self::AddZones => is_free && words == 2,
+            Self::RemoveZones => is_free && words == 1,
+            Self::AddData => {
+                is_free || record.data.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+            }
+            Self::RemoveData => is_free,
+        }
+    }
+}
 
 /// Why Unbound has not performed a command, or only in part.
 #[derive(Debug)]
@@ -25,10 +98,10 @@ const REPLY_BYTES_MAX: u64 = 1024 * 1024;
 const SHOWN_CHARS_MAX: usize = 160;
 
 /// Performs the `commands`, each with its lines, also after a rejected line.
-pub(super) fn send_all(socket: &Path, commands: &[(&str, &Vec<String>)]) -> Result<(), Error> {
+pub(super) fn send_all(socket: &Path, commands: &[(Command, &Vec<String>)]) -> Result<(), Error> {
     let mut result = Ok(());
     for (command, lines) in commands {
-        match send(socket, command, lines) {
+        match send(socket, *command, lines) {
             Err(error @ Error::Connection(_)) => return Err(error),
             sent => result = result.and(sent),
         }
@@ -37,13 +110,11 @@ pub(super) fn send_all(socket: &Path, commands: &[(&str, &Vec<String>)]) -> Resu
 }
 
 /// Performs a command that reads `lines`. Without lines, it sends nothing.
-fn send(socket: &Path, command: &str, lines: &[String]) -> Result<(), Error> {
+fn send(socket: &Path, command: Command, lines: &[String]) -> Result<(), Error> {
     if lines.is_empty() {
         return Ok(());
     }
-    // The version of the protocol comes first, and a line with EOT last.
-    let request = format!("UBCT1 {command}\n{}\n\x04\n", lines.join("\n"));
-    let reply = exchange(socket, &request).map_err(Error::Connection)?;
+    let reply = perform(socket, command, lines).map_err(Error::Connection)?;
     // A complete success is one line that counts the changes.
     match reply.lines().next() {
         Some(line) if line.starts_with("added ") || line.starts_with("removed ") => Ok(()),
@@ -60,7 +131,7 @@ pub(super) struct Version(pub(super) u32, pub(super) u32);
 
 impl Version {
     pub(super) fn ask(socket: &Path) -> Result<Self, Error> {
-        Ok(Self::parse(&ask(socket, "status")?).unwrap_or_default())
+        Ok(Self::parse(&ask(socket, Command::Status)?).unwrap_or_default())
     }
 
     fn parse(status: &str) -> Option<Self> {
@@ -85,32 +156,45 @@ impl Version {
 
 /// The directory to which Unbound has confined itself, if any.
 pub(super) fn chroot(socket: &Path) -> Result<Option<PathBuf>, Error> {
-    let reply = ask(socket, "get_option chroot")?;
+    let reply = ask(socket, Command::GetChroot)?;
     let path = reply.trim();
     Ok((!path.is_empty()).then(|| path.into()))
 }
 
 /// All local data, as lines of a zone file; `None` if they exceed [`REPLY_BYTES_MAX`].
 pub(super) fn local_data(socket: &Path) -> io::Result<Option<String>> {
-    let reply = exchange(socket, "UBCT1 list_local_data\n")?;
+    let reply = perform(socket, Command::ListData, &[])?;
     Ok(((reply.len() as u64) < REPLY_BYTES_MAX).then_some(reply))
 }
 
 /// Makes Unbound read its files again, and keep its cache. Returns false for a version before 1.17.1, which cannot do that.
 pub(super) fn reload(socket: &Path) -> Result<bool, Error> {
-    Ok(ask(socket, "reload_keep_cache")?.trim() == "ok")
+    Ok(ask(socket, Command::Reload)?.trim() == "ok")
 }
 
 /// Performs a command without lines, and returns the reply.
-fn ask(socket: &Path, command: &str) -> Result<String, Error> {
-    let reply = exchange(socket, &format!("UBCT1 {command}\n")).map_err(Error::Connection)?;
+fn ask(socket: &Path, command: Command) -> Result<String, Error> {
+    let reply = perform(socket, command, &[]).map_err(Error::Connection)?;
     if reply.is_empty() {
         return Err(Error::Connection(io::ErrorKind::UnexpectedEof.into()));
     }
     Ok(reply)
 }
 
-fn exchange(socket: &Path, request: &str) -> io::Result<String> {
+/// Sends one command to the Unbound at `socket`, and returns its reply. A root service takes the socket from its own
+/// configuration. Blocks.
+///
+/// # Errors
+/// A line is none of this command, or Unbound does not reply.
+pub fn perform(socket: &Path, command: Command, lines: &[String]) -> io::Result<String> {
+    let request = command.request(lines).ok_or_else(|| {
+        let text = format!("a line for `{}` is not permitted", command.text());
+        io::Error::new(io::ErrorKind::InvalidInput, text)
+    })?;
+    if let Some(service) = root::service() {
+        return service.ask_with_lines(&Request::Unbound(command), lines);
+    }
+
     let mut stream = UnixStream::connect(socket)?;
     stream.set_read_timeout(Some(REPLY_TIME))?;
     stream.set_write_timeout(Some(REPLY_TIME))?;

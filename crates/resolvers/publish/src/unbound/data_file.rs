@@ -5,7 +5,7 @@
 
 use super::Places;
 use super::pending::Pending;
-use crate::container::Directory;
+
 use crate::{Content, FileMark, Files, ReadSeek};
 use dns::local_data::{HEADER, Line, outdated_line};
 use dns::name_set::NameSet;
@@ -76,8 +76,7 @@ fn open(files: &dyn Files, places: &Places) -> io::Result<BufReader<Box<dyn Read
     let file: Box<dyn ReadSeek> = if places.mounts.is_empty() {
         files.open(&places.file)?.ok_or(io::ErrorKind::NotFound)?
     } else {
-        let (directory, name) = Directory::of_file(&places.file)?;
-        Box::new(directory.published(&name)?)
+        files.open_contained(&places.file)?
     };
     Ok(BufReader::with_capacity(BUFFER_BYTES, file))
 }
@@ -92,8 +91,8 @@ fn replace(files: &dyn Files, places: &Places, content: Content<'_>) -> Result<(
             .replace_with(path, content)
             .map_err(|cause| cause.report_for("[unbound] file"))
     } else {
-        Directory::of_file(path)
-            .and_then(|(directory, name)| directory.replace(&name, content, None))
+        files
+            .replace_contained(path, content)
             .map_err(|cause| format!("the node cannot write {}: {cause}", path.display()))
     };
     written.map_err(|fact| Difference::by_hand(fact, "let the node write that file again"))

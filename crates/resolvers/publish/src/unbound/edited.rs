@@ -4,15 +4,15 @@
 //! `unbound-control`. All calls block.
 
 use super::Places;
-use super::control::{self, Error, Version};
+use super::control::{self, Command, Error, Version};
 use super::redirects::{REDIRECT, type_name};
 use super::settings::{Settings, changed_at, domains_of};
+use crate::readable;
 use dns::local_data::redirect_lines;
 use dns::own_lines::canonical;
 use hosts_formats::unbound::{Directive, LocalRecord, Reader, ZoneType};
 use rustix::fs::{AtFlags, CWD, Timespec, Timestamps, UTIME_NOW, utimensat};
 use std::collections::{BTreeSet, HashSet};
-use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
@@ -164,10 +164,10 @@ impl Commands {
     /// Sends the records also after a rejected line, because their names may be empty by then.
     fn send(&self, socket: &Path) -> Result<(), Error> {
         let commands = [
-            ("local_zones", &self.zones),
-            ("local_zones_remove", &self.old_zones),
-            ("local_datas_remove", &self.emptied_names),
-            ("local_datas", &self.records),
+            (Command::AddZones, &self.zones),
+            (Command::RemoveZones, &self.old_zones),
+            (Command::RemoveData, &self.emptied_names),
+            (Command::AddData, &self.records),
         ];
         control::send_all(socket, &commands)
     }
@@ -175,7 +175,7 @@ impl Commands {
 
 /// The file of the node; empty before its first write.
 pub(super) fn text_of_node(places: &Places) -> io::Result<String> {
-    match fs::read_to_string(&places.file) {
+    match readable::text(&places.file) {
         Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(String::new()),
         read => read,
     }

@@ -5,19 +5,22 @@
 use super::coverage::Coverage;
 use crate::limits::SETTINGS_FILES_MAX;
 use crate::mounts::moved;
+use crate::readable::{self, Status};
 use crate::resolver_settings::{Marks, mark};
 use dns::compare::is_blocked;
 use dns::own_lines::{Claim, OwnLine, Place, canonical};
 use hosts::{Address, Hostname, RecordType};
 use hosts_formats::unbound::{self, Clause, Directive, LocalRecord, ReversePair, ZoneType};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::fs::{self, File};
-use std::io::{self, BufRead as _, BufReader, Read as _};
+
+use std::ffi::OsStr;
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
 use std::iter::successors;
 use std::net::SocketAddr;
-use std::os::unix::fs::MetadataExt as _;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 /// The main file of the settings on Debian.
 pub const MAIN_FILE: &str = "/etc/unbound/unbound.conf";
@@ -46,6 +49,8 @@ pub struct Settings {
     /// The zones in the file of `dns connect`, which is none of the user's.
     connected_zones: BTreeSet<String>,
     marks: Marks,
+    /// The files of the node and of `dns connect` among the included ones.
+    own_files: Vec<PathBuf>,
     coverage: Coverage,
 }
 
@@ -101,6 +106,17 @@ impl Settings {
         self.marks.iter().map(|(path, _)| path.as_path())
     }
 
+    /// The [`Self::paths`], each with its metadata before the reading.
+    pub const fn marks(&self) -> &Marks {
+        &self.marks
+    }
+
+    /// The [`Self::paths`], and the included files of the node and of `dns connect`.
+    pub fn all_paths(&self) -> impl Iterator<Item = &Path> {
+        self.paths()
+            .chain(self.own_files.iter().map(PathBuf::as_path))
+    }
+
     /// The zones for which Unbound asks no other server.
     pub fn static_zones(&self) -> impl Iterator<Item = &str> {
         let zones = self
@@ -149,7 +165,10 @@ impl Settings {
     /// Whether all files are known, and none has changed since `other` did.
     pub(super) fn is_older_than(&self, other: &Path) -> bool {
         let limit = changed_at(other);
-        let mut files = self.marks.iter().filter(|(path, _)| !path.is_dir());
+        let mut files = self
+            .marks
+            .iter()
+            .filter(|(path, _)| !readable::status(path).is_ok_and(Status::is_dir));
         self.problem.is_none()
             && files.all(|(path, _)| changed_at(path).is_some_and(|time| Some(time) <= limit))
     }
@@ -232,9 +251,8 @@ pub(super) fn own_path(path: &Path, mounts: &MountedPaths) -> Option<PathBuf> {
 }
 
 /// The time of the last change of a file, which only the kernel sets; `None` if it is missing.
-pub(super) fn changed_at(path: &Path) -> Option<(i64, i64)> {
-    let file = path.metadata().ok()?;
-    Some((file.ctime(), file.ctime_nsec()))
+pub(super) fn changed_at(path: &Path) -> Option<SystemTime> {
+    readable::status(path).ok().map(Status::changed)
 }
 
 /// The labels from the top, each with a dot. So the names below a name begin with its text.
@@ -261,6 +279,32 @@ fn forwarder(statement: &str) -> Option<SocketAddr> {
 /// Whether Unbound expands `path`, which then names no file or directory by itself.
 fn is_pattern(path: &Path) -> bool {
     path.to_string_lossy().contains(['*', '?', '[', '{', '~'])
+}
+
+/// The paths in `directory` that one `part` of a pattern stands for, sorted. A plain name need not exist.
+fn entries_matching(directory: &Path, part: &OsStr) -> io::Result<Vec<PathBuf>> {
+    let text = part.to_string_lossy();
+    if !text.contains(['*', '?', '[']) {
+        return Ok(vec![directory.join(part)]);
+    }
+    let pattern = glob::Pattern::new(&text).map_err(io::Error::other)?;
+    let options = glob::MatchOptions {
+        require_literal_leading_dot: true,
+        ..glob::MatchOptions::new()
+    };
+    let mut entries = match readable::list(directory) {
+        Err(cause) if is_missing(&cause) => Vec::new(),
+        listed => listed?,
+    };
+    entries.retain(|entry| {
+        let name = entry.file_name().unwrap_or_default();
+        pattern.matches_with(&name.to_string_lossy(), options)
+    });
+    Ok(entries)
+}
+
+fn is_missing(cause: &io::Error) -> bool {
+    matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
 }
 
 struct Reader<'a> {
@@ -314,7 +358,8 @@ impl<'a> Reader<'a> {
     }
 
     fn connect_file(&mut self, path: &Path) {
-        match fs::read_to_string(path) {
+        self.found.own_files.push(path.to_owned());
+        match readable::text(path) {
             Ok(text) => {
                 let zones = Settings::of_text(&text, None).zones;
                 self.found.connected_zones = zones.into_keys().collect();
@@ -325,10 +370,10 @@ impl<'a> Reader<'a> {
 
     fn lines(&mut self, file: &Arc<Path>) -> io::Result<()> {
         // Opening a pipe would block.
-        if !file.metadata()?.is_file() {
+        if !readable::status(file)?.is_file() {
             return Ok(());
         }
-        let mut input = BufReader::new(File::open(file)?.take(FILE_BYTES_MAX));
+        let mut input = BufReader::new(readable::open(file)?.take(FILE_BYTES_MAX));
         let mut number = 1;
         let mut bytes = Vec::new();
         while input
@@ -340,6 +385,7 @@ impl<'a> Reader<'a> {
             if number == 1 && dns::local_data::is_own_file(&bytes) {
                 // The node's own writes are no changes of the settings.
                 self.found.marks.pop();
+                self.found.own_files.push(file.to_path_buf());
                 return Ok(());
             }
             self.line(file, number, &String::from_utf8_lossy(&bytes));
@@ -409,7 +455,10 @@ impl<'a> Reader<'a> {
         self.matching_files(&own);
 
         // A pattern may match nothing, but a plain path must exist. Unbound keeps the entries of such a file until it reloads.
-        if !is_pattern(pattern) && !own.exists() && self.found.marks.len() < SETTINGS_FILES_MAX {
+        if !is_pattern(pattern)
+            && mark(&own).is_none()
+            && self.found.marks.len() < SETTINGS_FILES_MAX
+        {
             self.found.marks.push((own, None));
         }
     }
@@ -424,21 +473,21 @@ impl<'a> Reader<'a> {
                 marks.push((directory.to_owned(), mark(directory)));
             }
         }
-        let options = glob::MatchOptions {
-            require_literal_leading_dot: true,
-            ..glob::MatchOptions::new()
-        };
-        let paths = match glob::glob_with(&pattern.to_string_lossy(), options) {
-            Ok(paths) => paths,
-            Err(cause) => return self.report(pattern, &format_args!("is not read: {cause}")),
-        };
-        for path in paths.take(SETTINGS_FILES_MAX + 1) {
-            match path {
-                Ok(path) => self.file(&path),
-                Err(cause) => self.report(
-                    cause.path(),
-                    &format_args!("cannot be read: {}", cause.error()),
-                ),
+        let mut paths = vec![PathBuf::new()];
+        for part in pattern {
+            let mut longer = Vec::new();
+            for directory in &paths {
+                match entries_matching(directory, part) {
+                    Ok(entries) => longer.extend(entries),
+                    Err(cause) => self.report(directory, &format_args!("cannot be read: {cause}")),
+                }
+            }
+            longer.truncate(SETTINGS_FILES_MAX + 1);
+            paths = longer;
+        }
+        for path in paths {
+            if !readable::status(&path).is_err_and(|cause| is_missing(&cause)) {
+                self.file(&path);
             }
         }
     }
@@ -542,6 +591,7 @@ impl<'a> Reader<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
 
     #[test]
     fn a_missing_include_is_among_the_paths_unless_it_is_a_pattern() {

@@ -1,11 +1,11 @@
 //! The user name and the password for an AdGuard Home.
 
-use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
 use data_encoding::BASE64;
 use hyper::header::HeaderValue;
+use publish::readable;
 use serde_json::{Value, json};
 
 use super::ApiError;
@@ -35,7 +35,7 @@ impl Login {
     pub fn read(path: &Path) -> Result<Self, ApiError> {
         let failed =
             |cause: &str| ApiError::LoginFile(format!("cannot read {}: {cause}", path.display()));
-        let text = File::open(path)
+        let text = readable::open(path)
             .and_then(|file| io::read_to_string(file.take(BYTES_MAX as u64 + 1)))
             .map_err(|cause| failed(&cause.to_string()))?;
         Self::parse(&text).ok_or_else(|| failed("it must have one line USER:PASSWORD"))

@@ -3,7 +3,7 @@
 use dnsmasq::Settings;
 use proto::cluster::DhcpOptions;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+
 use std::net::Ipv6Addr;
 use std::path::Path;
 
@@ -32,7 +32,7 @@ struct OdhcpdSection {
 impl Ipv6Facts {
     /// The same facts, without the addresses, for the machine whose files are below `root`. Blocks.
     pub(crate) fn of_machine(root: &Path) -> Self {
-        let read = |path| fs::read_to_string(root.join(path)).ok();
+        let read = |path| publish::readable::text(&root.join(path)).ok();
         let forwarding = read("proc/sys/net/ipv6/conf/all/forwarding");
         let mut facts = Self::default();
         if root.join("etc/init.d/odhcpd").exists()

@@ -12,11 +12,11 @@ use dnsmasq::{Key, Line, OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings, Swit
 use entries::{Marks, SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
-use publish::FileMark;
 use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
     self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,
 };
+use publish::{FileMark, readable};
 
 use super::readings::{Loading, Source};
 use super::text::Texts;
@@ -297,12 +297,12 @@ impl DnsmasqFiles {
             return Ok(Vec::new());
         }
         self.texts.watch(&path);
-        if !path.metadata()?.is_dir() {
+        if !readable::status(&path)?.is_dir() {
             return Ok(Vec::new());
         }
         let mut files = Vec::new();
-        for entry in fs::read_dir(&path)? {
-            let file = directory.path.join(entry?.file_name());
+        for entry in readable::list(&path)? {
+            let file = directory.path.join(entry.file_name().unwrap_or_default());
             if directory.includes(&file) && !is_being_generated(&file) && files.len() <= PATHS_MAX {
                 files.push(file);
             }

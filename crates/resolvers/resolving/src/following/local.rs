@@ -15,6 +15,7 @@ use hosts::{Owner, ResolverEntries};
 use monitoring::resolver::ResolverState;
 use node_config::config::Config;
 use publish::resolver_settings::ResolverSettings;
+use publish::root::{self, Returns};
 use publish::unbound::Places;
 use publish::unbound::settings::Settings as UnboundSettings;
 use publish::{Mode, Work};
@@ -24,7 +25,7 @@ use tokio::task::JoinError;
 use tokio::time::{sleep, timeout};
 
 use super::dnsmasq_files::{DnsmasqFiles, file, gap};
-use super::job::{FileChange, Job};
+use super::job::Job;
 use super::pause::unless_paused;
 use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
@@ -109,7 +110,7 @@ impl LocalResolver {
             data_dir: config.data_dir.as_path().into(),
             own_entries,
             followed,
-            job: has_job.then(|| Job::new(config, root, followers, check)),
+            job: has_job.then(|| Job::new(root, followers, check)),
         })
     }
 
@@ -163,7 +164,12 @@ async fn poll(
         _ = settings.changed().await;
     }
     let mut source = Arc::<Source>::default();
+    let mut root = Returns::from_now();
     loop {
+        // Without the root service, a file that is out of reach would seem unreadable.
+        while root::is_absent() {
+            root.next().await;
+        }
         let data_dir = Arc::clone(&data_dir);
         let read = move || (unless_paused(&data_dir, || files.read()), files);
         let reading;
@@ -181,11 +187,7 @@ async fn poll(
             sleep(UNFOLLOWED_INTERVAL).await;
             continue;
         };
-        let change = match &changed {
-            None => FileChange::Nothing,
-            Some(changed) if *changed == *source => FileChange::Touched,
-            Some(_) => FileChange::Edited,
-        };
+        let has_changed = changed.is_some();
         if let Some(changed) = changed {
             source = Arc::new(changed);
         }
@@ -196,7 +198,7 @@ async fn poll(
             continue;
         };
         job.pass_report(readings).await?;
-        job.request_if_due(change).await?;
+        job.request_if_due(has_changed).await;
         _ = timeout(INTERVAL, job.until_reported()).await;
     }
 }

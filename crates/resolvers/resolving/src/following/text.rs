@@ -1,7 +1,7 @@
 //! Reads one file of a resolver without the node's block and without the bulk of a block list. All reading blocks.
 
 use std::collections::BTreeMap;
-use std::fs::File;
+
 use std::io::{self, BufRead, BufReader, Read as _};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use dnsmasq::{DomainRule, Key, Line, Target};
 use entries::Syntax;
 use hosts_formats::block;
 use hosts_formats::unbound::{self, Directive, ZoneType};
-use publish::{FileMark, Files as _, RealFiles};
+use publish::{FileMark, Files as _, RealFiles, readable};
 
 /// The texts of the last walk through the files, so that a block list is read again only if it has changed.
 #[derive(Default)]
@@ -71,10 +71,10 @@ impl Texts {
             return Ok(Some(Arc::clone(text)));
         }
         // Opening a pipe would block.
-        if !path.metadata()?.is_file() {
+        if !readable::status(path)?.is_file() {
             return Ok(None);
         }
-        let input = BufReader::new(File::open(path)?);
+        let input = BufReader::new(readable::open(path)?);
         let text: Arc<str> = filtered(input, syntax, self.extent)?.into();
         self.known
             .insert(path.to_owned(), (present, Arc::clone(&text)));

@@ -1,12 +1,14 @@
 //! Asks Docker or Podman for the running containers.
 //!
-//! The socket gives root access, so the node sends one constant request. With HTTP/1.0 the answer has no chunks, and
+//! The socket gives root access, so only the root service uses it, if the node has one. It sends one constant request. With HTTP/1.0 the answer has no chunks, and
 //! ends with the connection.
 
 use super::Leases;
 use cluster::tasks::PartResult;
-use leases::{ANSWER_BYTES_MAX, Containers, parse_containers};
+use leases::{ANSWER_BYTES_MAX, Claims, Containers};
 use node_config::config::ContainersConfig;
+use publish::Work;
+use publish::root::{self, Request};
 use raft_store::blocking::run_blocking;
 use std::io::{self, ErrorKind};
 use std::net::IpAddr;
@@ -24,12 +26,10 @@ impl Leases {
         };
         let mut last: Option<Containers> = None;
         loop {
-            let (answer, domains) = (ask(socket).await, domains.clone());
-            let parse = move || {
-                let answer = answer.map_err(|error| explained(&error))?;
-                parse_containers(&answer, &domains).map_err(|why| format!("{why}; {CHECK_SOCKET}"))
-            };
-            let polled: Result<_, String> = run_blocking(self.work, parse).await?;
+            let claims = container_claims(socket, self.work).await;
+            let domains = domains.clone();
+            let select = move || claims.map(|claims| claims.within(&domains));
+            let polled = run_blocking(self.work, select).await?;
             let mut state = self.lock().await;
             // After an error, the last names stay.
             state.container_problem = match (polled, state.ip) {
@@ -53,6 +53,21 @@ impl Leases {
             sleep(INTERVAL).await;
         }
     }
+}
+
+/// The names that the containers of the engine at `socket` claim.
+///
+/// # Errors
+/// The cause, and the next step.
+pub async fn container_claims(socket: &Path, work: Work) -> Result<Claims, String> {
+    if let Some(service) = root::service() {
+        let answer = async { service.begin(&Request::ContainerNames)?.answer().await };
+        return answer.await.map_err(|error| error.to_string())?;
+    }
+    let answer = ask(socket).await.map_err(|error| explained(&error))?;
+    let parsed = run_blocking(work, move || Claims::parse(&answer)).await;
+    let parsed = parsed.map_err(|panicked| panicked.to_string())?;
+    parsed.map_err(|why| format!("{why}; {CHECK_SOCKET}"))
 }
 
 /// The answer of the engine, cut off one byte beyond the limit.

@@ -6,10 +6,10 @@ use dnsmasq::{Key, Line, Settings};
 use hosts::{Address, Hostname, Projection, RecordName};
 use leases::{DhcpSettings, LocalResolver, Names, SECOND_FILE_HEADER};
 use proto::cluster::LeaseLimits;
-use publish::Work;
 use publish::resolver_settings::{ResolverSettings, dhcp_text, text};
+use publish::{Work, readable};
 use raft_store::blocking::run_blocking;
-use std::fs;
+
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ impl DnsmasqFacts {
         let files = files(paths.map(PathBuf::from).collect());
         files
             .iter()
-            .map(|file| fs::metadata(file).ok()?.modified().ok())
+            .map(|file| Some(readable::status(file).ok()?.modified()))
             .collect()
     }
 }
@@ -125,10 +125,8 @@ impl OwnDnsmasq {
 fn files(paths: Vec<PathBuf>) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for path in paths {
-        match fs::read_dir(&path) {
-            Ok(entries) => {
-                files.extend(entries.flatten().take(FILES_MAX).map(|entry| entry.path()))
-            }
+        match readable::list(&path) {
+            Ok(entries) => files.extend(entries),
             Err(_) => files.push(path),
         }
     }

@@ -5,11 +5,19 @@ use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
+use publish::root::{self, Request};
+
 /// Whether Git tracks `file`, or the target of that link. Blocks.
 ///
-/// If the node cannot search the index, each file in the repository counts. That is right for etckeeper, whose index only
-/// root can read.
-pub(super) fn is_tracked(file: &Path) -> bool {
+/// If the index cannot be searched, each file in the repository counts. That is right for etckeeper, whose index only root
+/// can read.
+pub fn is_tracked(file: &Path) -> bool {
+    // The repository may be in a home directory.
+    if let Some(service) = root::service() {
+        return service
+            .ask(&Request::IsTracked(file.into()))
+            .unwrap_or(false);
+    }
     let Ok(file) = file.canonicalize() else {
         return false;
     };

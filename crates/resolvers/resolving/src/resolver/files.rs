@@ -2,7 +2,7 @@
 //!
 //! The files only say which names to ask and which file to name. The answers decide whether something is wrong.
 
-use super::{LIVENESS, Machine, ResolverCheck, local_service};
+use super::{LIVENESS, Machine, ResolverCheck, SilentContainer};
 use dns::check::Path;
 use dns::compare::NAMES_MAX;
 use dns::own_lines::{Claim, OwnLine};
@@ -10,11 +10,12 @@ use dns::samples::Hosts;
 use hosts::{Hostname, Names, RecordName, sort};
 use publish::resolver_settings::foreign::Entries;
 use publish::resolver_settings::start_time;
+use publish::{readable, root};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
-use std::os::unix::fs::MetadataExt as _;
+
+use std::mem;
 use std::sync::Arc;
-use std::{fs, mem};
 use tokio::sync::Notify;
 use tokio::task::JoinError;
 use tokio::time::sleep;
@@ -31,6 +32,11 @@ impl ResolverCheck {
         let mut last_shared = None;
         loop {
             sleep(LIVENESS).await;
+            // Without the root service, a file that is out of reach would seem empty.
+            if root::is_absent() {
+                files_read.notify_one();
+                continue;
+            }
             let (found, own) = (
                 self.comparer.settings.borrow().clone(),
                 machine.files.clone(),
@@ -50,7 +56,7 @@ impl ResolverCheck {
                         .retain(|line| !line.place.file.ends_with(shared));
                 }
                 let modes = own.into_iter().filter_map(|(path, file)| {
-                    let mode = fs::metadata(&file).ok()?.mode();
+                    let mode = readable::status(&file).ok()?.mode;
                     (mode & 0o004 == 0).then(|| ((path, file.display().to_string()), mode))
                 });
                 (entries, is_changed, start, sort::map(modes))
@@ -99,9 +105,9 @@ impl ResolverCheck {
             let settings = self.comparer.settings.borrow().clone();
             let asked = self.state.borrow().address.ip();
             let find = move || {
-                let process = *container.processes().ok()?.first()?;
-                let cause = settings.and_then(|found| local_service::cause(&found, process, asked));
-                Some((process.container(), cause))
+                let silent = SilentContainer::find(&container, asked)?;
+                let cause = settings.and_then(|found| silent.cause(&found));
+                Some((silent.engine_and_id(), cause))
             };
             (found, cause) = run_blocking(self.comparer.work, find)
                 .await?

@@ -9,11 +9,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use pihole::{Document, HOSTS};
-use publish::container::Directory;
+use publish::root::PiholeVersion;
 use shared_list::{Marker, Series};
 
-use super::pihole_list::{SETTINGS, WatchedFile, marker_in, open_generated};
+use super::pihole_files;
+use super::pihole_list::marker_in;
 use crate::following::readings::{Provenance, Source};
 
 /// What the keeper and the follower of one Pi-hole tell each other. Clones share their state.
@@ -76,8 +76,9 @@ impl Provenance {
 pub(crate) struct MarkerReader {
     link: MarkerLink,
     directory: PathBuf,
-    settings: WatchedFile,
-    generated: WatchedFile,
+    /// The versions of the two files at their last reading.
+    settings: Option<PiholeVersion>,
+    generated: Option<PiholeVersion>,
     /// The markers in `settings` and in `generated`; `None` until that file was read.
     stored: Option<Markers>,
     loaded: Option<Markers>,
@@ -96,8 +97,8 @@ impl MarkerReader {
         Self {
             link,
             directory,
-            settings: WatchedFile::default(),
-            generated: WatchedFile::default(),
+            settings: None,
+            generated: None,
             stored: None,
             loaded: None,
             last: None,
@@ -189,16 +190,15 @@ impl MarkerReader {
 
     /// Returns whether the markers in the generated list have changed.
     fn read_generated(&mut self) -> io::Result<bool> {
-        let file = open_generated(&Directory::open(&self.directory)?)?;
-        if self.generated.update(file)?.is_none() {
+        let Some(file) = pihole_files::generated(&self.directory, self.generated)? else {
             return Ok(false);
-        }
-        let markers = Markers::from_iter(self.generated.text.lines().filter_map(marker_in));
+        };
+        let markers = Markers::from_iter(file.text.lines().filter_map(marker_in));
         // Pi-hole may be writing the file, which then lacks the marker that its settings have.
         if markers.is_empty() && self.stored.as_ref().is_none_or(|stored| !stored.is_empty()) {
-            self.generated = WatchedFile::default();
             return Ok(false);
         }
+        self.generated = file.version;
         let markers = Some(markers);
         let is_changed = self.loaded != markers;
         self.loaded = markers;
@@ -207,14 +207,12 @@ impl MarkerReader {
 
     /// Returns whether the settings were written.
     fn read_settings(&mut self) -> io::Result<bool> {
-        let file = Directory::open(&self.directory)?.file(SETTINGS)?;
-        if self.settings.update(file)?.is_none() {
+        let Some(settings) = pihole_files::settings(&self.directory, self.settings)? else {
             return Ok(false);
-        }
-        let document = Document::parse(&self.settings.text).map_err(io::Error::other)?;
-        document.check_list(HOSTS).map_err(io::Error::other)?;
-        let rows = document.list(HOSTS).into_iter();
-        self.stored = Some(rows.filter_map(marker_in).collect());
+        };
+        self.settings = settings.version;
+        let rows = settings.rows.iter();
+        self.stored = Some(rows.filter_map(|row| marker_in(row)).collect());
         Ok(true)
     }
 }

@@ -159,6 +159,20 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::RootServiceStopped,
+        cause: |s| {
+            node(s, 2)
+                .services
+                .get_or_insert_default()
+                .lacks_root_service = true;
+            node(s, 2).published.get_or_insert_default().error = "no answer".into();
+        },
+        verdict: "degraded",
+        explanation: "the resolver of n2 gets no changes, because its root service does not answer: run `systemctl \
+                      restart router-hosts-root` on n2",
+        alarms: &["FILE_LATE n2 by Node"],
+    },
+    Row {
         code: Code::ServiceDisabled,
         cause: |s| {
             node(s, 2).services.get_or_insert_default().disabled =

@@ -96,6 +96,7 @@ ReservationsUnread n2: sudo router-hosts dns connect --apply
 ResolverStopped n2: sudo systemctl restart dnsmasq
 ResolverUnchecked n2: sudo router-hosts dns connect --apply
 ResolverWrong n2: sudo router-hosts dns connect --apply
+RootServiceStopped n2: sudo systemctl restart router-hosts-root
 ServiceDisabled n2: sudo /etc/init.d/cron enable && sudo /etc/init.d/cron start
 ServiceDisabled n2: sudo /etc/init.d/dnsmasq enable
 ServiceDisabled n2: sudo systemctl enable --now router-hosts.service
