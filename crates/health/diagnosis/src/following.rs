@@ -20,20 +20,16 @@ pub fn report_of<'a>(
     })
 }
 
-/// Adds the file with the entry to the question about a move, if the node beside that resolver reports one.
+/// Adds the file or page with the entry to the question about a move, if a node reports that.
 pub fn add_file(rejection: &mut FollowedRejection, nodes: &[NodeStatus]) {
-    let is_home = |node: &&NodeStatus| {
-        Owner::of_resolver(&node.name).tag().home() == Some(Home::Resolver(rejection.home()))
-    };
-    let home = nodes.iter().find(is_home);
-    let Some(check) = home.and_then(|node| node.resolver.as_ref()) else {
+    let Some(resolver) = report_of(rejection.home(), nodes) else {
         return;
     };
     let name = rejection.name.to_string();
-    for file in &check.movable_files {
-        if file.names.contains(&name) {
-            rejection.name_file(&file.path, file.is_tracked);
-        }
+    let mut files = resolver.files.iter();
+    // The last file has no names, and stands for all others.
+    if let Some(file) = files.find(|file| file.names.is_empty() || file.names.contains(&name)) {
+        rejection.name_file(&file.place, file.is_tracked);
     }
 }
 
@@ -56,40 +52,46 @@ pub fn fixed_advice(home: FollowedFrom<'_>, name: &RecordName, nodes: &[NodeStat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proto::cluster::{EntryFile, ResolverCheck};
+    use proto::cluster::EntryFile;
 
     #[test]
     fn the_question_names_the_file_of_the_entry_once_and_says_that_git_tracks_it() {
-        let file = |path: &str, name: &str| EntryFile {
-            path: path.to_owned(),
-            names: vec![name.to_owned()],
-            is_tracked: true,
+        let file = |place: &str, names: &[&str], is_tracked| EntryFile {
+            place: place.to_owned(),
+            names: names.iter().map(ToString::to_string).collect(),
+            is_tracked,
         };
-        let node = |name: &str, movable_files| NodeStatus {
-            name: name.to_owned(),
-            resolver: Some(ResolverCheck {
-                movable_files,
-                ..ResolverCheck::default()
-            }),
-            ..NodeStatus::default()
+        let resolver = |router: &str, files| FollowedResolver {
+            router: router.to_owned(),
+            files,
+            ..FollowedResolver::default()
         };
-        let of_attic = vec![file("/etc/hosts", "tv.lan"), file("/etc/names", "nas.lan")];
-        let nodes = [
-            node("cellar", vec![file("/etc/copy", "nas.lan")]),
-            node("attic", of_attic),
+        let of_attic = vec![
+            file("/etc/names", &["nas.lan"], true),
+            file("/etc/hosts", &[], false),
         ];
-        let question = "nas.lan lives in the resolver on attic. Move it?";
-        let mut rejection = FollowedRejection {
-            name: "nas.lan".parse().unwrap(),
-            machine: "attic".to_owned(),
-            is_router: false,
-            advice: Box::new(MoveAdvice::Ask(question.to_owned())),
-        };
+        let of_router = vec![file("/etc/config/dhcp", &[], false)];
+        let nodes = [NodeStatus {
+            name: "attic".to_owned(),
+            following: vec![resolver("", of_attic), resolver("hall", of_router)],
+            ..NodeStatus::default()
+        }];
 
-        add_file(&mut rejection, &nodes);
-        add_file(&mut rejection, &nodes);
-        let expected = "nas.lan lives in the resolver on attic. The entry of nas.lan is in /etc/names, which Git tracks. \
-            Move it?";
-        assert_eq!(rejection.question(), Some(expected));
+        for (name, machine, place) in [
+            ("nas.lan", "attic", "/etc/names, which Git tracks"),
+            ("tv.lan", "attic", "/etc/hosts"),
+            ("nas.lan", "hall", "/etc/config/dhcp"),
+        ] {
+            let mut rejection = FollowedRejection {
+                name: name.parse().unwrap(),
+                machine: machine.to_owned(),
+                is_router: machine == "hall",
+                advice: Box::new(MoveAdvice::Ask("It lives there. Move it?".to_owned())),
+            };
+            add_file(&mut rejection, &nodes);
+            add_file(&mut rejection, &nodes);
+            let expected = format!("It lives there. The entry of {name} is in {place}. Move it?");
+            assert_eq!(rejection.question(), Some(&*expected));
+        }
     }
 }

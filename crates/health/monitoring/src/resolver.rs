@@ -56,8 +56,6 @@ pub struct ResolverState {
     pub entry_faults: Vec<proto::cluster::Fault>,
     /// The first names that a running Unbound has, and none of its files.
     pub runtime_names: Vec<String>,
-    /// The files of the resolver with names that can move to the cluster.
-    pub movable_files: Vec<proto::cluster::EntryFile>,
     /// The first `address=` lines that answer a name that was deleted in the cluster.
     pub lines_of_deleted_names: Vec<String>,
     /// The first `address=` lines whose address the wildcard of the cluster lacks.
@@ -136,7 +134,6 @@ impl ResolverState {
             has_unread_names: true,
             entry_faults: Vec::new(),
             runtime_names: Vec::new(),
-            movable_files: Vec::new(),
             lines_of_deleted_names: Vec::new(),
             ignored_lines: Vec::new(),
             needing_node: NeedingNode {
@@ -246,7 +243,6 @@ impl ResolverState {
             has_unread_names: self.has_unread_names,
             entry_faults: self.entry_faults.clone(),
             runtime_names: self.runtime_names.clone(),
-            movable_files: self.movable_files.clone(),
             lines_of_deleted_names: self.lines_of_deleted_names.clone(),
             ignored_lines: ignored_lines.map(cause_to_wire).collect(),
             wildcards_without_fallback: without_fallback,

@@ -9,6 +9,8 @@
 
 mod dnsmasq_files;
 mod due;
+pub(crate) mod entry_files;
+mod git;
 pub mod job;
 mod local;
 mod pause;

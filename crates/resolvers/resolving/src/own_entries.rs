@@ -3,9 +3,7 @@
 //! They come from the reading that the follower converts into rows. This list needs no conversion, so it also serves a
 //! resolver that is not followed, or has more entries than can be followed.
 
-mod git;
-
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -15,12 +13,12 @@ use dns::View;
 use dns::compare::Compared;
 use dns::own_lines::{Claim, OwnLine, expansion, lines_of_dnsmasq, of_hosts_line};
 use dnsmasq::fallback::address_of;
-use dnsmasq::{Directive, HostEntry, Key, Page, Settings, Target, Value};
+use dnsmasq::{Directive, HostEntry, Key, Settings, Target, Value};
 use entries::{Syntax, unread_sources};
 use findings::faults::following::{FollowFault, RepeatedEntry, SkippedEntry};
-use following::{EntryList, Location, ROWS_MAX};
+use following::{EntryList, Location};
 use hosts::{Address, Data, Home, Host, Hostname, Names, Projection, RecordName, RecordType};
-use proto::cluster::{EntryFile, Fault};
+use proto::cluster::Fault;
 use publish::unbound::settings::LINES_MAX;
 
 /// The first entries of one resolver, without those that block a name or have a loopback address.
@@ -178,30 +176,6 @@ impl OwnEntries {
         let is_unknown =
             |name: RecordName| !name.wildcard && !is_of_system(&name) && !known.contains(&name);
         names.retain(|name| !self.is_cut && name.parse().is_ok_and(is_unknown));
-    }
-
-    /// The files with the names that can move to the cluster. A page of Pi-hole or LuCI is no file. Blocks.
-    pub(crate) fn movable_files(&self, rows: &Projection) -> Vec<EntryFile> {
-        let is_movable = |entry: &&OwnEntry| {
-            let holders = rows.stored_at(&entry.name);
-            holders.iter().any(|row| row.is_movable())
-        };
-        let mut by_file = BTreeMap::<&Path, BTreeSet<String>>::new();
-        for entry in self.entries.iter().filter(is_movable).take(ROWS_MAX) {
-            if let Some((location, _)) = &entry.line
-                && let Location::File(path) = &**location
-                && Page::of(path, entry.key()).is_none()
-            {
-                let names = by_file.entry(path).or_default();
-                names.insert(entry.name.to_string());
-            }
-        }
-        let files = by_file.into_iter().map(|(path, names)| EntryFile {
-            path: path.display().to_string(),
-            names: names.into_iter().collect(),
-            is_tracked: git::is_tracked(path),
-        });
-        files.collect()
     }
 
     /// The sources that are not read, and the first entry that repeats a name in `rows`, apart from those `of_machine`.

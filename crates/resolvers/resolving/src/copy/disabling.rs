@@ -12,9 +12,9 @@ use cluster::Handles;
 use dnsmasq::{Directive, Settings, Target, Value};
 use entries::{Cluster, Disabling, SettingsFile, Unreadable};
 use findings::faults::delay::Delay;
-use following::{Entries, Obstacles, keys};
+use following::{Entries, EntryList, Obstacles, keys};
 use hosts::{Address, RecordName};
-use proto::cluster::DisabledEntry;
+use proto::cluster::{DisabledEntry, EntryFile};
 use raft_store::blocking::run_blocking;
 use tokio::time::Instant;
 
@@ -25,6 +25,7 @@ use super::reply::{End, Reply};
 use super::session::{Failure, Session};
 use super::source::RouterSource;
 use crate::disabling::{Decision, Planner, RateLimit};
+use crate::following::entry_files;
 use crate::following::readings::Readings;
 
 /// Disables the entries of one router. It outlasts the sessions.
@@ -122,13 +123,14 @@ impl Disabler {
         let survey = Arc::new(Survey::new(reply.listing, state, source, handles));
         self.survey = Some(Arc::clone(&survey));
 
-        let obstacles = match of_all {
-            Some(why) => Obstacles {
-                of_all: Some(why),
-                by_key: BTreeMap::new(),
-            },
-            None => run_blocking(handles.work, move || survey.obstacles()).await?,
+        let (obstacles, files) = if of_all.is_some() {
+            let by_key = BTreeMap::new();
+            (Obstacles { of_all, by_key }, Vec::new())
+        } else {
+            let examine = move || (survey.obstacles(), survey.entry_files());
+            run_blocking(handles.work, examine).await?
         };
+        readings.set_files(files);
         readings.set_obstacles(Some(obstacles));
         Ok(())
     }
@@ -280,6 +282,16 @@ impl Survey {
         }
     }
 
+    /// None if a file is invalid, which [`Self::obstacles`] reports.
+    fn entry_files(&self) -> Vec<EntryFile> {
+        let lists = Vec::from_iter(self.files().into_iter().map(EntryList::from));
+        entry_files::of_router(&Entries::of(&lists).unwrap_or_default())
+    }
+
+    fn files(&self) -> Vec<SettingsFile> {
+        [self.context.as_slice(), &self.listing.files].concat()
+    }
+
     fn plan(&self, disabling: Disabling) -> Plan {
         let places = self.listing.places(&disabling.edits);
         Plan {
@@ -292,7 +304,7 @@ impl Survey {
         &self,
         work: impl FnOnce(Planner<'_>) -> Result<T, Unreadable>,
     ) -> Result<T, Unreadable> {
-        let files = [self.context.as_slice(), &self.listing.files].concat();
+        let files = self.files();
         let cluster = Cluster {
             node_addresses: &self.node_addresses,
             keeps_leases: self.keeps_leases,

@@ -28,7 +28,7 @@ use super::job::{FileChange, Job};
 use super::pause::unless_paused;
 use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
-use super::{Followers, Target};
+use super::{Followers, Target, entry_files};
 use crate::own_entries::OwnEntries;
 use dns_server::{hosts_path, local_resolver};
 
@@ -195,6 +195,12 @@ async fn poll(
             sleep(INTERVAL).await;
             continue;
         };
+        if change != FileChange::Nothing
+            && let Some(entries) = readings.entries()
+        {
+            let find = move || entry_files::of_own_machine(&entries);
+            readings.set_files(run_blocking(work, find).await?);
+        }
         job.pass_report(readings).await?;
         job.request_if_due(change).await?;
         _ = timeout(INTERVAL, job.until_reported()).await;

@@ -8,7 +8,7 @@ use entries::Unreadable;
 use findings::faults::following::FollowFault;
 use following::{Entries, EntryList, Location, Obstacles};
 use hosts::{Owner, ResolverEntries};
-use proto::cluster::DisabledEntry;
+use proto::cluster::{DisabledEntry, EntryFile};
 use publish::Work;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
@@ -89,6 +89,7 @@ pub(super) struct JobState {
     /// Why outdated entries without an obstacle wait.
     pub(super) delay: Option<String>,
     pub(super) disabled: Vec<DisabledEntry>,
+    pub(super) files: Vec<EntryFile>,
 }
 
 /// The readings of one resolver.
@@ -137,12 +138,22 @@ impl Readings {
         self.update_job(|job| job.disabled = disabled);
     }
 
+    /// Reports where the entries are.
+    pub(crate) fn set_files(&self, files: Vec<EntryFile>) {
+        self.update_job(|job| job.files = files);
+    }
+
     fn update_job(&self, update: impl FnOnce(&mut JobState)) {
         self.job.send_if_modified(|job| {
             let before = job.clone();
             update(job);
             *job != before
         });
+    }
+
+    /// The entries of the newest reading.
+    pub(super) fn entries(&self) -> Option<Arc<Entries>> {
+        self.newest.borrow().entries.clone()
     }
 
     /// Whether the newest reading needs no repetition.

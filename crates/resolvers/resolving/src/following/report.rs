@@ -95,6 +95,7 @@ impl Round {
             may_answer_old: allows_edits && (moves.outdated.is_none() || moves.since.is_some()),
             fixed,
             disabled: job.disabled,
+            files: job.files,
             ..self.report
         }
     }

@@ -108,16 +108,14 @@ impl ResolverCheck {
                 faults = entries.faults(&exempt, view.visible());
             }
             let names = entries.unshared(&exempt, &view);
-            let files = entries.movable_files(&applied.projection);
-            (names, machine_names, faults, files)
+            (names, machine_names, faults)
         };
 
-        let (names, machine_names, faults, files) = run_blocking(comparer.work, find).await?;
+        let (names, machine_names, faults) = run_blocking(comparer.work, find).await?;
         self.state.send_modify(|state| {
             state.unmigrated_names = names;
             state.machine_names = machine_names;
             state.entry_faults = faults;
-            state.movable_files = files;
             state.has_unread_names = has_unread_names;
         });
         Ok(())
