@@ -115,14 +115,9 @@ fn an_entry_moves_between_resolvers_in_either_order(resolver: Resolver) {
     // Paste, and then cut.
     resolver.deploy(&b, nas);
     a.until("router-hosts host get nas.lan | grep typed-in:resolver=b");
-    // The resolver gets the name while the user is still in the editor.
-    a.run(&format!(
-        "printf %s '{}' >{}",
-        resolver.text(""),
-        resolver.file()
-    ));
+    // The resolver has the name from its node before the cut, which may come with its reload.
     a.until("grep -qsr nas.lan /etc/hosts /etc/unbound/router-hosts");
-    a.run(resolver.restart());
+    resolver.deploy(&a, "");
     assert_eq!(addresses(&a, "nas.lan"), "10.0.0.7");
     a.until("router-hosts host get nas.lan | grep applied-by:resolver=b");
     until_addresses(&a, "nas.lan", "10.0.0.7");

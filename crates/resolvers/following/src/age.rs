@@ -27,7 +27,7 @@ pub(crate) struct Ages<'a> {
     unmarked: BTreeSet<&'a str>,
     unmarked_names: BTreeSet<RecordName>,
     /// Whether files without entries have got some, and one of these equals a known name: an old file has returned.
-    is_refilled: bool,
+    pub(crate) is_refilled: bool,
 }
 
 impl<'a> Ages<'a> {
@@ -39,8 +39,9 @@ impl<'a> Ages<'a> {
     ) -> Self {
         let stored = follower.memory.reading.as_ref();
         let unmarked = stored.map_or_else(BTreeSet::new, |stored| stored.unmarked(entries));
-        let is_blank =
-            |stored: &LastReading| stored.entries.is_empty() && stored.disabled.is_empty();
+        let is_blank = |stored: &LastReading| {
+            stored.entries.is_empty() && stored.disabled.is_empty() && stored.waiting.is_empty()
+        };
         let is_known = |name: &EntryName<'_>| {
             !name.is_alias() && rows_of(hosts, &name.set).iter().any(|row| name.equals(row))
         };

@@ -153,6 +153,13 @@ pub fn departing(
     names.into_iter().map(|name| name.key).collect()
 }
 
+/// The keys of the `own` hosts that have an heir. A record is left out, because dnsmasq does not start with a CNAME twice.
+pub(crate) fn pasted_hosts(own: &[&Host]) -> BTreeSet<String> {
+    let is_pasted = |row: &&&Host| !row.is_record() && row.also_in().next().is_some();
+    let pasted = own.iter().filter(is_pasted);
+    pasted.flat_map(|row| keys(row)).collect()
+}
+
 /// A row with the maximum of tags gets no further one.
 fn with(tags: Tags, further: impl IntoIterator<Item = Tag>) -> Tags {
     let mut all = tags.as_slice().to_vec();

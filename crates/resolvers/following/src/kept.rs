@@ -1,5 +1,7 @@
 //! The names that outlast the deletion of an entry, because they live elsewhere.
 
+use std::collections::BTreeSet;
+
 use hosts::{FollowedFrom, Host, Owner, Projection};
 
 use crate::keys::{keys, name_in};
@@ -26,6 +28,11 @@ impl KeptName {
             name.row_in(hosts)
                 .is_some_and(|row| !row.is_owned_by(owner))
         });
+
+        // A short name is not counted beside its full name.
+        let full_names = kept.iter().filter_map(|name| name.name().split_once('.'));
+        let labels = BTreeSet::from_iter(full_names.map(|(label, _)| label.to_owned()));
+        kept.retain(|name| !labels.contains(name.name()));
         kept
     }
 

@@ -29,6 +29,8 @@ pub(crate) struct LastEdits<'a> {
     /// The keys of the entries that equal or contradict a row, and yet keep waiting. The edits of another writer or site
     /// say nothing against an entry, and a pasted one needs its tag before the home may end the name.
     pub(crate) unsettled: BTreeSet<String>,
+    /// See [`crate::Plan::may_be_deployment`].
+    pub(crate) may_be_deployment: bool,
 }
 
 /// A name for which a typed entry is the last edit.
@@ -81,6 +83,13 @@ impl<'a> LastEdits<'a> {
                 Verdict::Typed => typed.push(name),
             }
         }
+        let mut contradicted = edits
+            .contradicting
+            .iter()
+            .flat_map(|name| judge.rows(&name.set));
+        edits.may_be_deployment =
+            ages.is_refilled && contradicted.any(|row| row.followed_from().is_some());
+
         let typed_sets = BTreeSet::from_iter(typed.iter().map(|name| &name.set));
         incomplete.retain(|name| !typed_sets.contains(&name.set));
         for name in incomplete.into_iter().chain(leaving) {

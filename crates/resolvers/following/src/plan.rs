@@ -80,6 +80,9 @@ pub struct Plan {
     pub is_preparation: bool,
     /// Whether [`Self::memory`] forgets an outdated entry. The job brings that back if the resolver does not start without it.
     pub forgets_outdated: bool,
+    /// Whether it takes the first entries of blank files for an old file, because they contradict names of another resolver.
+    /// A deployment may be about to give that resolver the same entries.
+    pub may_be_deployment: bool,
     pub effect: Effect,
     /// The number of lost rows, if they are too many. There are no edits then.
     pub held: Option<usize>,
@@ -89,6 +92,8 @@ pub struct Plan {
     pub edited: BTreeSet<RecordSet>,
     /// The entries that have just left the files, while their names stay because they live elsewhere.
     pub kept: Vec<KeptName>,
+    /// The keys of the own hosts that were also typed in another resolver.
+    pub pasted: BTreeSet<String>,
     pub outdated: Outdated,
     pub fixed: Vec<FixedNames>,
     /// The memory once the edits are committed.
@@ -169,12 +174,16 @@ impl<'a> Follower<'a> {
 /// Plans the change that follows `entries`. It reads all rows of `hosts` twice.
 pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Plan {
     let rows = hosts.hosts().chain(hosts.records());
-    let is_own =
-        |row: &Host| row.is_owned_by(follower.owner) || is_inherited(row, entries, follower);
+    let is_own = |row: &Host| {
+        row.is_owned_by(follower.owner)
+            || is_inherited(row, entries, follower)
+            || is_dropped_cname(row, entries, follower)
+    };
     let mut own = Vec::from_iter(rows.map(|row| &**row).filter(|row| is_own(row)));
     let fixed = follower.obstacles.fixed_groups(entries);
     let mut plan = Plan {
         rows: own.len(),
+        pasted: heirs::pasted_hosts(&own),
         fixed: FixedNames::of(&entries.rows, &fixed),
         memory: Memory {
             transient: transient_rows(entries, &own, follower),
@@ -198,6 +207,7 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let names = EntryName::all(entries);
     let last = LastEdits::decide(entries, &names, hosts, &own, follower, &fixed);
     plan.note(&last);
+    plan.may_be_deployment = last.may_be_deployment && follower.occasion == Occasion::Reading;
     plan.outdated = Outdated::of(&last, &names, &fixed);
     let typed_rows = Vec::from_iter(last.typed.iter().map(|typed| typed::alone(typed.name)));
     let (edits, written) = typed::preparation(&last, &names, hosts, follower.owner);
@@ -320,6 +330,32 @@ fn is_inherited(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
         && !is_in_files(row, entries)
 }
 
+/// Whether `row` is a CNAME that has moved to the cluster with its outdated host, and the user has since replaced that host
+/// and deleted the CNAME. A deployment that reaches another resolver first does that.
+fn is_dropped_cname(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
+    let Some(stored) = follower
+        .stored()
+        .filter(|stored| !stored.outdated.is_empty())
+    else {
+        return false;
+    };
+    let is_free = row.home() == Home::Cluster && row.also_in().next().is_none();
+    // A new mark shows that the job has taken the line.
+    let is_by_user =
+        follower.occasion == Occasion::Reading && entries.marks.is_subset(&stored.marks);
+    if !is_free || !is_by_user || !stored.had_as_outdated_alias(row) {
+        return false;
+    }
+
+    let target = row.cname_target();
+    let names = EntryName::all(entries);
+    let mut of_target = names
+        .iter()
+        .filter(|name| Some(&name.set.name.hostname) == target.as_ref());
+    let has_name = names.iter().any(|name| name.set.name == row.name());
+    !has_name && of_target.any(|name| !stored.entries.contains(&name.key))
+}
+
 /// The names of the `moved` rows that `live` entries still have, as a host whose CNAME has become an old copy.
 fn staying_parts<'a>(moved: &[&'a Host], live: &Entries) -> Vec<Part<'a>> {
     if moved.is_empty() {
@@ -350,6 +386,9 @@ fn only_moves(
     }
     if follower.lost_at_boot.contains(&key(row)) {
         return true;
+    }
+    if is_dropped_cname(row, entries, follower) {
+        return false;
     }
 
     // A user can delete only what the stored reading had. A backup of the machine can be older than the row, and a

@@ -1,6 +1,7 @@
 //! The rules, each on a cluster in memory.
 
 mod adoption;
+mod deployments;
 mod histories;
 mod last_edit;
 mod last_edit_histories;

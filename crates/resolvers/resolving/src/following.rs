@@ -13,6 +13,7 @@ pub(crate) mod entry_files;
 mod git;
 pub mod job;
 mod local;
+mod pastes;
 mod pause;
 pub(crate) mod readings;
 mod report;

@@ -43,6 +43,8 @@ pub(super) struct File {
     /// The edits that have not reached the cluster.
     pub(super) waiting: BTreeMap<Name, Time>,
     pub(super) last_read: Time,
+    /// Whether it had neither entries nor disabled lines at that time.
+    pub(super) was_blank: bool,
 }
 
 #[derive(Clone)]
@@ -340,6 +342,7 @@ impl Model {
         file.entries.clear();
         file.waiting.clear();
         file.disabled.clear();
+        file.was_blank = true;
         file.former.extend(lost.clone());
         if !lost.is_empty() {
             file.before_loss = Some(lost);
@@ -367,6 +370,8 @@ impl Model {
             for name in NAMES {
                 self.drop_if_outdated(source, name);
             }
+            let file = self.file_mut(source);
+            file.was_blank = file.entries.is_empty() && file.disabled.is_empty();
         }
         for name in NAMES {
             self.find_homes(name, &read);

@@ -128,7 +128,7 @@ impl Model {
             && self.faults.iter().all(|fault| fault.place() != Some(place))
     }
 
-    /// Whether the nodes see the same as in a story with the opposite wish. Of the six such pairs, two need no rule here:
+    /// Whether the nodes see the same as in a story with the opposite wish. Of the five such pairs, two need no rule here:
     /// no tool adds a disabled line again, and a name that is typed twice and deleted once is meant to stay.
     fn is_twin(&self, step: Step, after: &Self) -> bool {
         let Step::On(source, act) = step else {
@@ -155,21 +155,16 @@ impl Model {
             lines.any(|(name, data)| new.get(name) == Some(data) && is_edited(target, *name))
         });
 
-        // A blank file gets an old one. Only an entry that is still right tells a restore from a `git revert`,
-        // or from a first deployment with a change.
+        // An old file that is restored looks like the same entries on purpose. In a blank resolver, only an entry that is
+        // still right tells them apart.
         let new = &after.file(source).entries;
         let is_right = |(name, data)| last.entries.get(name) == Some(data);
-        let is_blank =
-            |source| self.file(source).entries.is_empty() && self.file(source).disabled.is_empty();
+        let is_mixed = new.iter().any(is_right) && !new.iter().all(is_right);
         let is_ambiguous = match act {
             Act::Restore => !new.iter().any(is_right),
-            Act::Revert if is_blank(source) => {
-                new.iter().any(is_right) && !new.iter().all(is_right)
-            }
-            Act::Deploy(Some(_)) if new.len() > 1 => {
-                self.deployed_to(source).into_iter().any(is_blank)
-            }
-            _ => false,
+            Act::Revert => file.was_blank && is_mixed,
+            // The node will read all typed lines at once.
+            _ => file.was_blank && is_mixed && !self.is_served(source),
         };
         is_late || deletes_mark || is_ambiguous
     }

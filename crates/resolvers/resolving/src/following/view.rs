@@ -17,6 +17,7 @@ pub(super) struct OwnView {
     outdated: watch::Sender<Arc<BTreeSet<String>>>,
     edited: Mutex<BTreeSet<RecordSet>>,
     departing: Mutex<BTreeSet<String>>,
+    pasted: Mutex<BTreeSet<String>>,
 }
 
 impl OwnView {
@@ -39,6 +40,7 @@ impl OwnView {
             outdated: watch::Sender::default(),
             edited: Mutex::default(),
             departing: Mutex::default(),
+            pasted: Mutex::default(),
         }
     }
 
@@ -66,28 +68,17 @@ impl OwnView {
 
     /// As [`Self::set_outdated`], for the keys of entries that the user is about to delete.
     pub(super) fn set_departing(&self, departing: BTreeSet<String>) {
-        let known = self.entries.lock();
-        if *self.departing.lock() == departing {
-            return;
-        }
-        *self.departing.lock() = departing;
-        if let Some(entries) = &*known {
-            let outdated = Arc::clone(&self.outdated.borrow());
-            self.show(entries, &outdated);
-        }
+        self.set(&self.departing, departing);
+    }
+
+    /// The same for entries that were just pasted into another resolver. A cut may come with its reload, as in LuCI.
+    pub(super) fn set_pasted(&self, pasted: BTreeSet<String>) {
+        self.set(&self.pasted, pasted);
     }
 
     /// The resolver answers only its entries for these names, also without a quorum. It must have loaded them.
     pub(super) fn set_edited(&self, edited: &BTreeSet<RecordSet>) {
-        let known = self.entries.lock();
-        if *self.edited.lock() == *edited {
-            return;
-        }
-        self.edited.lock().clone_from(edited);
-        if let Some(entries) = &*known {
-            let outdated = Arc::clone(&self.outdated.borrow());
-            self.show(entries, &outdated);
-        }
+        self.set(&self.edited, edited.clone());
     }
 
     /// Ends [`Self::set_edited`] for the names that are no longer `edited`.
@@ -96,8 +87,21 @@ impl OwnView {
         self.set_edited(&retained);
     }
 
+    fn set<T: PartialEq>(&self, field: &Mutex<T>, value: T) {
+        let known = self.entries.lock();
+        if *field.lock() == value {
+            return;
+        }
+        *field.lock() = value;
+        if let Some(entries) = &*known {
+            let outdated = Arc::clone(&self.outdated.borrow());
+            self.show(entries, &outdated);
+        }
+    }
+
     fn show(&self, entries: &Entries, outdated: &BTreeSet<String>) {
-        let leaving = outdated | &self.departing.lock();
+        let mut leaving = outdated | &self.departing.lock();
+        leaving.extend(self.pasted.lock().iter().cloned());
         let stays = |row: &&HostFields| !keys(row).all(|key| leaving.contains(&key));
         let rows = entries.rows.iter().map(|entry| &entry.fields);
         let followed = Some(Arc::new(FollowedEntries {

@@ -21,6 +21,7 @@ use tokio::task::JoinError;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::due::{DueCheck, NotLoaded};
+use super::pastes::Pastes;
 use super::readings::{JobState, Provenance, Reading, Readings};
 use super::report::{Moves, Round};
 use super::state::{self, State};
@@ -89,6 +90,8 @@ impl Followers {
             view: Arc::clone(&readings.view),
             job: readings.job.subscribe(),
             moves: Moves::default(),
+            pastes: Pastes::default(),
+            deployment_ends: None,
         };
         writer.run(readings.subscribe())
     }
@@ -112,6 +115,9 @@ struct Writer {
     view: Arc<OwnView>,
     job: watch::Receiver<JobState>,
     moves: Moves,
+    pastes: Pastes,
+    /// Until when the present plan waits, if it [may be a deployment](Plan::may_be_deployment).
+    deployment_ends: Option<Instant>,
 }
 
 /// Why a round is repeated.
@@ -140,6 +146,7 @@ impl Writer {
         let mut delayed_since = None;
         self.report(Round::default());
         loop {
+            let began = Instant::now();
             let reading = readings.borrow_and_update().clone();
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
             self.job.mark_unchanged();
@@ -161,7 +168,12 @@ impl Writer {
                 }
             }
             self.moves.expire(&hosts);
-            let next_change = self.moves.next_change();
+            let changes = [
+                self.moves.next_change(),
+                self.pastes.next_change(),
+                self.deployment_ends.filter(|end| began < *end),
+            ];
+            let next_change = changes.into_iter().flatten().min();
             self.report(round);
 
             sleep(PAUSE).await;
@@ -231,6 +243,9 @@ impl Writer {
             .await?;
         round.describe(&plan);
         round.report.revision = hosts.revision().get();
+        if self.awaits_deployment(&plan) {
+            return Ok(());
+        }
         self.note(&plan, reading.is_confirmed);
         if !is_routine || !plan.edits.is_empty() {
             // An edit is made when the resolver loads it. From then on, it loses to a change elsewhere.
@@ -302,6 +317,15 @@ impl Writer {
         self.end_request().await
     }
 
+    fn awaits_deployment(&mut self, plan: &Plan) -> bool {
+        if !plan.may_be_deployment {
+            self.deployment_ends = None;
+            return false;
+        }
+        let now = Instant::now();
+        now < *self.deployment_ends.get_or_insert(now + DEPLOYMENT_TIME)
+    }
+
     /// A name that was pasted into another resolver must not be absent when this one restarts without its entry.
     async fn note_draft(
         &self,
@@ -337,6 +361,8 @@ impl Writer {
 
     fn note(&mut self, plan: &Plan, is_settled: bool) {
         self.moves.note(plan, is_settled);
+        self.pastes.note(&plan.pasted);
+        self.view.set_pasted(self.pastes.recent());
         self.view.retain_edited(&plan.edited);
         if plan.outdated.is_ready {
             self.view.set_outdated(&plan.outdated.keys);
@@ -449,6 +475,9 @@ impl Drop for Writer {
 
 /// The time for one read of the cluster.
 const READ_TIME: Duration = Duration::from_secs(3);
+
+/// The time in which the cluster has a file that was deployed to another resolver, also to a router with a copy.
+const DEPLOYMENT_TIME: Duration = Duration::from_secs(5);
 
 /// The least time between two rounds.
 const PAUSE: Duration = Duration::from_millis(200);
