@@ -9,8 +9,11 @@
 
 mod dnsmasq_files;
 mod due;
+pub(crate) mod entry_files;
+mod git;
 pub mod job;
 mod local;
+mod pastes;
 mod pause;
 pub(crate) mod readings;
 mod report;
@@ -41,6 +44,7 @@ use crate::commit::commit;
 use crate::sharing::{MarkerLink, MarkerReader};
 use readings::Reading;
 
+pub use git::is_tracked;
 pub use local::{LocalResolver, followed_keys};
 pub use pause::Pause;
 pub use stored_reading::StoredReading;
