@@ -197,7 +197,7 @@ async fn poll(
             sleep(INTERVAL).await;
             continue;
         };
-        if change != FileChange::Nothing
+        if has_changed
             && let Some(entries) = readings.entries()
         {
             let find = move || entry_files::of_own_machine(&entries);
