@@ -126,10 +126,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     assert_eq!(machine.restarts(), "dnsmasq router-hosts");
     has(
         &machine.run(FILES),
-        &[
-            "address = \"127.0.0.1:53\"",
-            "local=/lan/",
-        ],
+        &["address = \"127.0.0.1:53\"", "local=/lan/"],
     );
     assert_eq!(
         machine.run("stat -c '%U:%G %a' /etc/router-hosts/node.toml"),

@@ -2,7 +2,8 @@
 
 use crate::support::namespaces::Machine;
 
-const INIT: &str = "router-hosts init --name attic --address 127.0.0.1:50051 --connect --entries leave";
+const INIT: &str =
+    "router-hosts init --name attic --address 127.0.0.1:50051 --connect --entries leave";
 const DATA: &str = "/var/lib/router-hosts";
 
 #[test]
@@ -61,7 +62,10 @@ END
         echo true >/etc/router-hosts/alarm.sh; chmod 700 /etc/router-hosts/alarm.sh"#
     ));
     let install = "router-hosts config install-service";
-    machine.fails(install, &["cannot read /etc/keys/cert.pem", "copy the file"]);
+    machine.fails(
+        install,
+        &["cannot read /etc/keys/cert.pem", "copy the file"],
+    );
 
     machine.run(&format!(
         "mv /etc/keys/* /etc/router-hosts; sed -i s,/etc/keys/,, /etc/router-hosts/node.toml; {install}"

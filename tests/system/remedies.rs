@@ -723,7 +723,9 @@ fn a_new_folder_and_a_lost_machine(switch: &Switch) {
         let text = first.run(&script::refused(
             "router-hosts cluster vote add /run/nas -f table",
         ));
-        text.contains("cluster vote allow").then(|| text.clone()).ok_or(text)
+        text.contains("cluster vote allow")
+            .then(|| text.clone())
+            .ok_or(text)
     });
     let steps = Vec::from_iter(
         printed

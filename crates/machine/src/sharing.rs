@@ -63,8 +63,8 @@ async fn stop(table: &Table) -> Result<bool, Failure> {
     let node = InstalledNode::find()?;
     let path = node.files.config.as_path();
     let state_file = table.state_file(&node);
-    let is_set_up = table.is_in(&node.files.read(path).await?.unwrap_or_default())
-        || state_file.exists();
+    let is_set_up =
+        table.is_in(&node.files.read(path).await?.unwrap_or_default()) || state_file.exists();
     if !is_set_up {
         return Ok(false);
     }

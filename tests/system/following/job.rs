@@ -328,7 +328,9 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
                 "strace -o /run/calls -e trace={call} -e inject={call}:signal=KILL:when={count} -p {ROOT_SERVICE} >/dev/null 2>&1 &
                 echo $! >/run/strace.pid"
             ));
-            a.until(&format!("grep 'TracerPid:.[1-9]' /proc/{ROOT_SERVICE}/status"));
+            a.until(&format!(
+                "grep 'TracerPid:.[1-9]' /proc/{ROOT_SERVICE}/status"
+            ));
             a.resume_job();
             let has_line = format!(
                 "grep 'h{number}.lan/fallback.*/{new}$' /etc/dnsmasq.d/router-hosts-connect.conf"

@@ -109,9 +109,13 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
         assert_names_at(&lan, &servers);
     }
     for machine in [&attic, &cellar] {
-        let restarts =
-            machine.run("systemctl show --value -p NRestarts router-hosts router-hosts-root router-hosts-vip");
-        assert_eq!(restarts, "0\n\n0\n\n0\n", "a service has failed since the boot");
+        let restarts = machine.run(
+            "systemctl show --value -p NRestarts router-hosts router-hosts-root router-hosts-vip",
+        );
+        assert_eq!(
+            restarts, "0\n\n0\n\n0\n",
+            "a service has failed since the boot"
+        );
     }
 
     chapter("removal");

@@ -241,12 +241,7 @@ impl Installation {
 }
 
 impl System {
-    fn read(
-        node: &OwnNode,
-        resolver: &Resolver,
-        additions: &Additions,
-        wanted: &Connect,
-    ) -> Self {
+    fn read(node: &OwnNode, resolver: &Resolver, additions: &Additions, wanted: &Connect) -> Self {
         let unbound = node
             .config
             .unbound

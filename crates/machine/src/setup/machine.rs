@@ -183,7 +183,11 @@ impl Machine {
     }
 
     /// Creates the directories of a node that is about to get its files. With a service, they belong to the node from the start.
-    pub(super) fn create_directories(&self, config: &Config, setup: &Options) -> Result<(), Failure> {
+    pub(super) fn create_directories(
+        &self,
+        config: &Config,
+        setup: &Options,
+    ) -> Result<(), Failure> {
         readers::create_directory(&self.config, &config.hosts_path)?;
         self.give_files(config)?;
         if let Some(folder) = &setup.vote
@@ -197,7 +201,10 @@ impl Machine {
     /// Creates the directory for the ticket of a node in memory.
     pub(super) fn create_ticket(&self, config: &Config) -> Result<(), Failure> {
         let ticket = ticket_directory(&self.config);
-        let created = DirBuilder::new().recursive(true).mode(0o700).create(&ticket);
+        let created = DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&ticket);
         created.map_err(|cause| unusable(&ticket, &cause))?;
         self.give_files(config)
     }

@@ -51,7 +51,9 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
     // Root deletes a file in that folder, and the node has written its path.
     if machine.is_system && is_of_other_user(&config.data_dir) {
         let allowed = vote_folders::read()?;
-        config.vote_folder.take_if(|folder| !allowed.contains(folder));
+        config
+            .vote_folder
+            .take_if(|folder| !allowed.contains(folder));
     }
     let service = machine.service.filter(|service| service.is_installed());
     let was_running = is_running(&config)?;

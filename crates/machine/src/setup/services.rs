@@ -17,8 +17,11 @@ pub struct Installed {
 pub async fn install_services(starts: bool) -> Result<Installed, Failure> {
     require_linux("a service")?;
     let service = Service::find()?.ok_or_else(|| {
-        Failure::of(reasons::SERVICE, "neither systemd nor procd runs on this machine")
-            .hint("run `router-hosts serve` yourself")
+        Failure::of(
+            reasons::SERVICE,
+            "neither systemd nor procd runs on this machine",
+        )
+        .hint("run `router-hosts serve` yourself")
     })?;
     if !starts {
         return service.install().map(|()| Installed { started: false });

@@ -41,9 +41,7 @@ impl Settings {
         if !domains.is_empty() {
             text += &format!("short_name_domains = [{}]\n", domains.join(", "));
         }
-        Self {
-            table: text,
-        }
+        Self { table: text }
     }
 }
 

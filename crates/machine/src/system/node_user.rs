@@ -13,11 +13,11 @@ use node_config::data_dir::{ENTRIES, members_file, own_directory, ticket_directo
 use node_config::owner::AsOwner;
 use publish::hooks::Action;
 use reports::failure::{Failure, chain, reasons};
+use std::env;
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, chown, lchown};
 use std::path::{Path, PathBuf};
-use std::env;
 
 /// The account as which a service manager runs the node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -161,11 +161,18 @@ impl NodeUser {
         let mut paths = vec![config.hosts_path.clone()];
         paths.extend(originals.leases);
         paths.extend(originals.servers);
-        paths.extend(originals.reservations.as_deref().map(publish::reservation_file::path));
+        paths.extend(
+            originals
+                .reservations
+                .as_deref()
+                .map(publish::reservation_file::path),
+        );
         paths.extend(config.unbound.iter().map(|places| places.file.clone()));
 
         // A directory comes before its file, which the node can then no longer replace.
-        let paths = paths.iter().flat_map(|file| file.parent().into_iter().chain([&**file]));
+        let paths = paths
+            .iter()
+            .flat_map(|file| file.parent().into_iter().chain([&**file]));
         for path in paths.filter(|path| !path.starts_with(&config.data_dir)) {
             if fs::symlink_metadata(path).is_ok_and(|found| found.uid() == self.uid) {
                 lchown(path, Some(0), Some(0)).map_err(|cause| unusable(path, &cause))?;
@@ -336,7 +343,12 @@ mod tests {
 
     #[test]
     fn the_files_of_others_in_a_data_directory_keep_their_owners() {
-        for name in ["raft", "OBSERVED.tmp", ".MEMBER.unfinished", "saved-hosts-1.json"] {
+        for name in [
+            "raft",
+            "OBSERVED.tmp",
+            ".MEMBER.unfinished",
+            "saved-hosts-1.json",
+        ] {
             assert!(is_of_node(name), "{name}");
         }
         for name in ["lost+found", "photos", "node.toml"] {

@@ -125,7 +125,9 @@ impl Service {
             Self::Systemd => install_units(),
             Self::Procd => {
                 if let Err(Failure { message, .. }) = flash_copy::start(&config.path, &config) {
-                    tracing::warn!("after a boot, dnsmasq may lack the hosts until the node runs: {message}");
+                    tracing::warn!(
+                        "after a boot, dnsmasq may lack the hosts until the node runs: {message}"
+                    );
                 }
                 install_scripts()
             }

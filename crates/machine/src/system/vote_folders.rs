@@ -13,7 +13,10 @@ pub(crate) fn read() -> Result<Vec<PathBuf>, Failure> {
 
 /// Allows a further folder, with an absolute path.
 pub(crate) fn add(folder: &Path) -> Result<(), Failure> {
-    let Some(line) = folder.to_str().filter(|text| !text.contains(char::is_control)) else {
+    let Some(line) = folder
+        .to_str()
+        .filter(|text| !text.contains(char::is_control))
+    else {
         return Err(Failure::usage(
             "the path of the tiebreaker folder must be UTF-8 without control characters",
         ));

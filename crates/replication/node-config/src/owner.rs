@@ -28,7 +28,9 @@ impl AsOwner {
     pub fn of(directory: &Path) -> io::Result<Self> {
         match fs::metadata(directory) {
             Ok(found) => Self::user(found.uid(), found.gid()),
-            Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Err(cause)
+                if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
+            {
                 Self::user(0, 0)
             }
             Err(cause) => Err(cause),

@@ -1,8 +1,6 @@
 //! Writes the additions. A file exists before a line of a resolver names it, and until no line does.
 
-use super::{
-    Additions, DNSMASQ_FILE, SERVERS_FILE, directories, in_container, names, unbound,
-};
+use super::{Additions, DNSMASQ_FILE, SERVERS_FILE, directories, in_container, names, unbound};
 use crate::resolver::Kind;
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
 use crate::system::files::{read, unusable, write};

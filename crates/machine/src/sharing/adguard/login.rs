@@ -91,7 +91,8 @@ pub(crate) fn store(table: &SharedRewrites, line: &str) -> Result<PathBuf, Failu
         let new = create_beside(&path)?;
         new.file().write_all(line.as_bytes())?;
         fchown(new.file(), Some(service.uid()), Some(service.gid()))?;
-        new.file().set_permissions(Permissions::from_mode(service.mode() & 0o640))?;
+        new.file()
+            .set_permissions(Permissions::from_mode(service.mode() & 0o640))?;
         new.rename(&path)?
     };
     write().map_err(|cause| unusable(&path, cause))?;

@@ -16,7 +16,9 @@ use std::path::{Path, PathBuf};
 pub(super) fn prepare_units() -> Result<(), Failure> {
     remove_units()?;
     let mut texts = Vec::new();
-    if let Some(path) = find_unit(NODE).filter(|_| !is_own_unit(NODE)) {
+    if !is_own_unit(NODE)
+        && let Some(path) = find_unit(NODE)
+    {
         texts.push((files::read(&path)?.unwrap_or_default(), path));
     }
     texts.extend(drop_ins()?);
@@ -83,7 +85,8 @@ pub(super) fn move_settings(config: &Config) -> Result<(), Failure> {
 /// Whether this is the script of a node that runs as root.
 pub(super) fn is_earlier_script(path: &Path) -> bool {
     fs::read_to_string(path).is_ok_and(|text| {
-        text.contains("ROUTER_HOSTS_PROCD_SERVICE=router-hosts\n") && !text.contains("--root-service")
+        text.contains("ROUTER_HOSTS_PROCD_SERVICE=router-hosts\n")
+            && !text.contains("--root-service")
     })
 }
 
@@ -143,7 +146,10 @@ fn drop_ins() -> Result<Vec<(String, PathBuf)>, Failure> {
     let paths = hosts::sort::set(entries.flatten().map(|entry| entry.path()));
     let mut texts = Vec::new();
     for path in paths {
-        if path.extension().is_some_and(|extension| extension == "conf") {
+        if path
+            .extension()
+            .is_some_and(|extension| extension == "conf")
+        {
             texts.push((files::read(&path)?.unwrap_or_default(), path));
         }
     }

@@ -108,7 +108,8 @@ impl<'a> Survivor<'a> {
         refuse_missing_log(disk, dir)?;
         let memory = MemoryLimit::new(environment.memory(config));
         let (store, logged) = as_owner(config, || {
-            let store = sole_member::open(&environment.store, dir, config.cluster, config.id, memory);
+            let store =
+                sole_member::open(&environment.store, dir, config.cluster, config.id, memory);
             let store = store.map_err(RenewalError::from)?;
             let logged = sole_member::read_log(&store, &environment.store, dir)?;
             Ok((store, logged))

@@ -19,7 +19,9 @@ use identity::tls::join::{join_client, node_of_cluster};
 use identity::uri_name::{ClusterId, Peer};
 use monitoring::cluster_status::domain_rules::restored_gossip;
 use node_config::config::{self, Config, InitialMember, MemberFile, Stage, member_tls};
-use node_config::data_dir::{FORMED, FORMER, GOSSIP, MEMBER, PKI, RESTORING, VOTE_FOLDER, is_in_use};
+use node_config::data_dir::{
+    FORMED, FORMER, GOSSIP, MEMBER, PKI, RESTORING, VOTE_FOLDER, is_in_use,
+};
 use proto::concurrent::join_all;
 use raft_store::disk::{Disk as _, RealDisk};
 use std::fs;

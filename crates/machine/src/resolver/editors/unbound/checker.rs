@@ -15,7 +15,10 @@ pub(crate) fn check(container: &Container) -> Result<(), Failure> {
     let mut words = Vec::from_iter(words.iter().map(String::as_str));
     // Podman enters the container by itself, which the sandbox of the root service forbids. systemd sets the variable.
     if words.first() == Some(&"podman") && env::var_os("INVOCATION_ID").is_some() {
-        words.splice(..0, ["systemd-run", "--quiet", "--collect", "--wait", "--pipe"]);
+        words.splice(
+            ..0,
+            ["systemd-run", "--quiet", "--collect", "--wait", "--pipe"],
+        );
     }
     run(&words).map_err(|failure| {
         failure.hint("correct the settings of Unbound, then run the command again")
