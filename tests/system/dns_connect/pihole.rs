@@ -114,7 +114,6 @@ fn pi_hole_restarts_itself_and_keeps_the_lines_of_its_user() {
         machine.run(LINES),
         "[ no-negcache, conf-dir=/etc/pihole,*.router-hosts ]\n"
     );
-    machine.run(group);
     serves_leases(&machine, "lan");
     serves_wildcards(&machine);
     follows_changes(&machine);
