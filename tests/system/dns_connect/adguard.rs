@@ -161,8 +161,8 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
         "{printed}"
     );
     let with_password =
-        format!("grep -rlF {PASSWORD} /etc/router-hosts /var/lib | xargs stat -c %a");
-    assert_eq!(machine.run(&with_password), "600\n");
+        format!("grep -rlF {PASSWORD} /etc/router-hosts /var/lib | xargs stat -c '%U:%G %a'");
+    assert_eq!(machine.run(&with_password), "root:router-hosts 640\n");
     assert_eq!(machine.json("router-hosts dns follow")["changed"], false);
 
     machine.run(ADD);

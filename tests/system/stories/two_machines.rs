@@ -294,7 +294,7 @@ const DNSMASQ_ENTRIES: &str = "/etc/dnsmasq.d/names.conf";
 const UNBOUND_ENTRIES: &str = "/etc/unbound/unbound.conf.d/names.conf";
 
 /// Further rights that no node has on these machines.
-const ON_DEBIAN: &str = "read:/etc/sudoers.d/owner read:/home/owner/.profile read:/var/lib/router-hosts-root
+const ON_DEBIAN: &str = "read:/etc/sudoers read:/home/owner/.profile read:/var/lib/router-hosts-root
     write:/usr/bin/router-hosts write:/etc/router-hosts/vip.toml create:/etc/sudoers.d create:/run/router-hosts-vip create:/tmp
     connect:/run/systemd/private signal:keepalived";
 
