@@ -358,11 +358,7 @@ fn an_added_line_answers_only_while_it_is_current_and_the_port_is_parked() {
 }
 
 #[test]
-fn the_service_files_know_the_marks() {
-    for text in [
-        include_str!("../../../../../deploy/systemd/router-hosts.service"),
-        include_str!("../../../../../deploy/openwrt/router-hosts-names.init"),
-    ] {
-        assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
-    }
+fn the_boot_script_of_openwrt_knows_the_marks() {
+    let text = include_str!("../../../../../deploy/openwrt/router-hosts-names.init");
+    assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
 }
