@@ -40,6 +40,8 @@ pub(super) async fn make_edits_last(
 /// Gives a generated /etc/hosts the edits and the block that it has lost. Returns whether it has changed.
 pub(crate) fn repeat_edits(config: &Config, lasting_edits: LastingEdits) -> Result<bool, Failure> {
     let path = Path::new(SYSTEM_HOSTS);
+    // This also takes over the journal of a migration, which must happen on each machine.
+    let edits = lasting_edits()?;
     let mut earlier = String::new();
     if keeps_last_hosts(config) {
         earlier = files::read(Path::new(LAST_HOSTS))?.unwrap_or_default();
@@ -52,7 +54,7 @@ pub(crate) fn repeat_edits(config: &Config, lasting_edits: LastingEdits) -> Resu
     let text = with_edits(
         files::read(path)?.unwrap_or_default(),
         Additions::read(&config.path)?.own_address(),
-        &lasting_edits()?,
+        &edits,
         &earlier,
     )?;
     files::write(path, Some(&text))
