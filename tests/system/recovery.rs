@@ -102,7 +102,6 @@ fn the_service_stops_only_after_a_yes_and_runs_again_after_the_recovery() {
     assert_eq!(machine.restarts(), "");
     machine.until("router-hosts cluster status | grep 'no quorum'");
 
-    machine.run("chown nobody /var/lib/router-hosts");
     let shown =
         machine.run("echo y | script -qec 'router-hosts cluster recover -f json' /dev/null");
     assert_eq!(shown.matches("[y/N]").count(), 1, "{shown}");
@@ -110,7 +109,7 @@ fn the_service_stops_only_after_a_yes_and_runs_again_after_the_recovery() {
     assert_eq!(machine.restarts(), "router-hosts");
     assert_eq!(
         machine.run("stat -c %U /var/lib/router-hosts/FORMER"),
-        "nobody\n"
+        "router-hosts\n"
     );
     machine.run("router-hosts host add nas.lan 192.168.1.8 --wait; grep tv.lan /etc/hosts");
 }

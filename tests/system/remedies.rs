@@ -670,7 +670,9 @@ fn third_vote(switch: &Switch) {
         "the tiebreaker was not created",
         &[&first],
     );
-    second.run(&mount);
+    second.run(&format!(
+        "{mount}; router-hosts cluster vote allow /run/nas"
+    ));
     missing.ends_it();
     first.run(&format!("rm {share}/*"));
     Printed::of("ThirdVoteUnusable", "if a node fails now", &[&first]).ends_it();
