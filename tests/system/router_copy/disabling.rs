@@ -18,7 +18,8 @@ fn a_name_of_openwrt_lives_where_it_was_last_edited() {
 
     // A host leaves with its CNAME, once LuCI has no pending edit.
     router.run("mkdir -p /var/run/rpcd/uci-0123; echo edit >/var/run/rpcd/uci-0123/dhcp");
-    node.until("router-hosts host delete radio.lan 2>&1 | grep -F 'is in /etc/config/dhcp'");
+    let declined = "echo n | script -qec 'router-hosts host delete radio.lan' /dev/null";
+    node.until(&format!("{declined} | grep -F 'is in /etc/config/dhcp'"));
     node.run("router-hosts host update radio.lan --ip 10.0.0.31 --move");
     until_problem(&node, "FOLLOW_OUTDATED", "Unsaved Changes");
     until_problem(&node, "FOLLOW_OUTDATED", "the entry is then disabled");
