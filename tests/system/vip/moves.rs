@@ -193,7 +193,7 @@ fn the_address_moves_to_the_machine_that_answers() {
 
     // The address needs no node. A killed keepalived leaves it behind, and no keepalived outlives its `vip run`.
     for machine in &machines {
-        machine.run("systemctl stop router-hosts");
+        machine.run("systemctl stop router-hosts router-hosts-root");
         machine.until(&has_rank(100));
     }
     for processes in ["/run/router-hosts-vip/*.pid", "/run/router-hosts-vip.pid"] {
