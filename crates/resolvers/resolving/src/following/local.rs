@@ -197,9 +197,7 @@ async fn poll(
             sleep(INTERVAL).await;
             continue;
         };
-        if has_changed
-            && let Some(entries) = readings.entries()
-        {
+        if has_changed && let Some(entries) = readings.entries() {
             let find = move || entry_files::of_own_machine(&entries);
             readings.set_files(run_blocking(work, find).await?);
         }
