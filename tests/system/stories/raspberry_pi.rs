@@ -34,8 +34,8 @@ fn one_line_installs_and_upgrades_and_the_names_outlast_each_boot() {
 
     set_up(&attic, &cellar);
     attic.run(
-        "sudo router-hosts host update nas.lan --ip 192.168.1.18
-        sudo router-hosts host delete printer.lan",
+        "sudo router-hosts host update nas.lan --ip 192.168.1.18 --move
+        sudo router-hosts host delete printer.lan --move",
     );
     until_names(&lan, &[ATTIC, CELLAR, VIP]);
 
