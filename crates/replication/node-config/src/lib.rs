@@ -12,5 +12,7 @@ pub mod logging;
 pub mod memory_limit;
 pub mod node_flags;
 pub mod own_address;
+pub mod owner;
+pub mod root_folders;
 
 pub use environment::Environment;

@@ -2,10 +2,9 @@
 
 use hosts::{Actor, Role, Sha256};
 use hosts_formats::plain_text;
+use publish::readable;
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::Read as _;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 /// The shortest token: 128 bits in hexadecimal digits.
@@ -18,8 +17,8 @@ const TOKEN_FILE_BYTES_MAX: u64 = 64 * 1024;
 pub(super) fn tokens(path: &Path) -> Result<BTreeMap<Sha256, Actor>, String> {
     let shown = path.display();
     let unreadable = |cause| format!("cannot read {shown}: {cause}");
-    let file = File::open(path).map_err(unreadable)?;
-    if file.metadata().map_err(unreadable)?.permissions().mode() & 0o007 != 0 {
+    let file = readable::open(path).map_err(unreadable)?;
+    if readable::status(path).map_err(unreadable)?.mode & 0o007 != 0 {
         return Err(format!(
             "other users have access to the tokens in {shown}: run `chmod 600 {shown}`"
         ));
@@ -69,6 +68,7 @@ mod tests {
     use super::*;
     use identity::issue::write_private;
     use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
 
     const TOKEN: &str = "0123456789abcdef0123456789abcdef";
 

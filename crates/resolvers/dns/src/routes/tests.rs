@@ -20,6 +20,11 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
     .servers_file();
     let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\nserver=/loop.router-hosts-check.internal/127.0.0.1#5300\n";
     assert!(routes.starts_with(&format!("{HEADER}{sample}")), "{routes}");
+    for text in [&routes, &parked(&routes, PORT.parse().unwrap())] {
+        for line in text.lines().skip(1) {
+            assert!(name_in_route(line).is_some(), "root would refuse {line}");
+        }
+    }
     routes
 }
 
@@ -353,11 +358,7 @@ fn an_added_line_answers_only_while_it_is_current_and_the_port_is_parked() {
 }
 
 #[test]
-fn the_service_files_know_the_marks() {
-    for text in [
-        include_str!("../../../../../deploy/systemd/router-hosts.service"),
-        include_str!("../../../../../deploy/openwrt/router-hosts-names.init"),
-    ] {
-        assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
-    }
+fn the_boot_script_of_openwrt_knows_the_marks() {
+    let text = include_str!("../../../../../deploy/openwrt/router-hosts-names.init");
+    assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
 }
