@@ -333,17 +333,14 @@ fn is_inherited(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
 /// Whether `row` is a CNAME that has moved to the cluster with its outdated host, and the user has since replaced that host
 /// and deleted the CNAME. A deployment that reaches another resolver first does that.
 fn is_dropped_cname(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
-    let Some(stored) = follower
-        .stored()
-        .filter(|stored| !stored.outdated.is_empty())
-    else {
+    let Some(stored) = follower.stored() else {
         return false;
     };
     let is_free = row.home() == Home::Cluster && row.also_in().next().is_none();
     // A new mark shows that the job has taken the line.
     let is_by_user =
         follower.occasion == Occasion::Reading && entries.marks.is_subset(&stored.marks);
-    if !is_free || !is_by_user || !stored.had_as_outdated_alias(row) {
+    if !is_free || !is_by_user || !stored.had_as_alias(row) {
         return false;
     }
 

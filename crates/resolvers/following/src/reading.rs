@@ -189,21 +189,14 @@ impl LastReading {
         self.typed.iter().filter_map(|key| name_in(key)).collect()
     }
 
-    /// Whether `entry` is a CNAME that the reading had as an alias of its outdated target.
-    pub(crate) fn had_as_outdated_alias(&self, entry: &HostFields) -> bool {
-        let Some(target) = entry.cname_target() else {
-            return false;
-        };
-        let own_data = self.outdated_data(&entry.hostname);
-        !own_data.is_disjoint(&self.outdated_data(&target))
+    /// Whether `entry` is a CNAME that the reading had as an alias of its target.
+    pub(crate) fn had_as_alias(&self, entry: &HostFields) -> bool {
+        has_alias(&self.entries, entry)
     }
 
-    /// The first word of the data in each outdated key of `name`.
-    fn outdated_data(&self, name: &Hostname) -> BTreeSet<&str> {
-        let prefix = format!("{name} ");
-        let keys = self.outdated.iter();
-        keys.filter_map(|key| key.strip_prefix(&prefix)?.split(' ').nth(1))
-            .collect()
+    /// The same for an outdated target.
+    pub(crate) fn had_as_outdated_alias(&self, entry: &HostFields) -> bool {
+        has_alias(&self.outdated, entry)
     }
 
     fn forget_oldest(&mut self) {
@@ -214,6 +207,22 @@ impl LastReading {
             self.disabled.extend(by_age.into_iter().skip(excess));
         }
     }
+}
+
+/// Whether `entry` is a CNAME, and these `keys` give its name and its target the same data.
+fn has_alias(keys: &BTreeSet<String>, entry: &HostFields) -> bool {
+    let Some(target) = entry.cname_target() else {
+        return false;
+    };
+    !data_in(keys, &entry.hostname).is_disjoint(&data_in(keys, &target))
+}
+
+/// The first word of the data in each key of `name`.
+fn data_in<'a>(keys: &'a BTreeSet<String>, name: &Hostname) -> BTreeSet<&'a str> {
+    let prefix = format!("{name} ");
+    let from_name = keys.range(prefix.clone()..);
+    let of_name = from_name.map_while(|key| key.strip_prefix(&prefix));
+    of_name.filter_map(|rest| rest.split(' ').nth(1)).collect()
 }
 
 /// Tells whether the files have a mark for the entry with a key.

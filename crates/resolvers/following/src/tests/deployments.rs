@@ -64,6 +64,18 @@ fn a_deployment_ends_its_cname_also_if_the_new_address_of_its_host_comes_first()
 }
 
 #[test]
+fn a_deployment_ends_a_cname_that_has_only_begun_to_move() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", &format!("{NAS} cname=files.lan,nas.lan"), &mut cluster);
+    x.deploy(NEW_NAS, &mut cluster);
+    assert!(y.commit(&mut cluster).is_preparation);
+
+    y.deploy(NEW_NAS, &mut cluster);
+    assert_eq!(cluster.rows_named("files.lan"), []);
+}
+
+#[test]
 fn a_static_lease_that_stays_is_named_once() {
     let mut cluster = Cluster::default();
     let lease = "dhcp-host=00:00:5e:00:53:01,10.0.0.11,tv.lan";
