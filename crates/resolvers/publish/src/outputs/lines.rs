@@ -37,9 +37,10 @@ pub(super) fn copy(output: FileKind, content: Content<'_>, out: &mut dyn Write) 
     Ok(())
 }
 
-/// Whether `name` is that of the machine itself, in any spelling.
+/// Whether no file may have `name`. One below `localhost` can be a host with a loopback address.
 pub fn is_localhost(name: &str) -> bool {
-    name.trim_end_matches('.').eq_ignore_ascii_case("localhost")
+    let name = name.trim_end_matches('.').to_ascii_lowercase();
+    hosts::is_localhost(&name) && !name.ends_with(".localhost")
 }
 
 struct Checker<'a> {
