@@ -222,13 +222,10 @@ fn restore_old_settings(home: &mut Home<'_>) {
     home.attic.write("/etc/hosts", old_hosts);
     home.attic
         .run("sudo sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
-    deploy(
-        &home.attic,
-        &format!("{current} address=/apps.lan/192.168.1.9"),
-    );
+    deploy(&home.attic, &current);
     let restored = now();
     home.cellar.until(
-        "sudo router-hosts status -f json | tr -d '\\n' | grep FOLLOW_OLD_COPY | grep -F 'earlier entry for apps.lan'",
+        "sudo router-hosts status -f json | tr -d '\\n' | grep FOLLOW_OLD_COPY | grep -F 'earlier entry for scanner.lan'",
     );
     home.until_answer("attic", ATTIC);
     home.until_answer("scanner.lan", "192.168.1.61");
