@@ -37,6 +37,8 @@ pub const RESOLVER_LOADING: &str = "router-hosts-resolver-loading";
 
 /// A header of `/healthz`: the virtual addresses whose claims this machine can end, separated by commas (ADR 49).
 pub const NEEDLESS_CLAIMS: &str = "router-hosts-needless-claims";
+/// A header of `/healthz`: the virtual addresses that prefer this machine, separated by commas (ADR 49).
+pub const PREFERRED: &str = "router-hosts-preferred";
 /// The log index the answering node had applied.
 pub const APPLIED: &str = "router-hosts-applied";
 /// The name of the answering node.

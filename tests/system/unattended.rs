@@ -147,7 +147,6 @@ fn a_script_gets_the_home_that_enter_gives() {
     assert_eq!(by_script, by_enter);
     for words in [
         "allow_edits = true",
-        "prefer = true",
         "server=192.168.1.254",
         "address-of-node:cellar",
         "applied-by:resolver=attic",
@@ -241,16 +240,20 @@ fn a_preference_outlasts_a_repetition_and_a_second_address_needs_yes() {
     switch.machine.needs(&["keepalived"]);
     let machine = switch.add_machine(11);
     machine.run("echo host-record=nas.lan,10.0.0.7 >/etc/dnsmasq.conf; systemctl restart dnsmasq; router-hosts init --connect");
-    for (option, prefers) in [
-        ("", true),
-        ("--if-not-exists", true),
-        ("", true),
-        ("--no-prefer", false),
-        ("", false),
+    // The machine has no upstream server. The preference adds 4 to its rank.
+    for (option, stored, rank) in [
+        ("", "", 160),
+        ("--prefer", "prefer = true\n", 160),
+        ("--if-not-exists", "prefer = true\n", 160),
+        ("--no-prefer", "no_prefer = true\n", 156),
+        ("", "no_prefer = true\n", 156),
     ] {
         machine.run(&format!("router-hosts vip add 192.168.1.53 {option}"));
-        let file = machine.run("cat /etc/router-hosts/vip.toml");
-        assert_eq!(file.contains("prefer = true"), prefers, "{option}: {file}");
+        let found = machine.run("sed -n '/prefer = true/p' /etc/router-hosts/vip.toml");
+        assert_eq!(found, stored, "{option}");
+        machine.until(&format!(
+            "grep -x 'rank = {rank}' /run/router-hosts-vip/findings.toml"
+        ));
     }
 
     machine.until("router-hosts vip list -f table | grep 192.168.1.53");

@@ -3,6 +3,7 @@
 mod mistakes;
 mod moves;
 mod scenarios;
+mod users_keepalived;
 
 use std::net::{SocketAddr, UdpSocket};
 

@@ -1,7 +1,7 @@
 //! Asks the port of a node for health checks, which needs no certificate.
 
 use http_reply::Reply;
-use proto::metadata::{NEEDLESS_CLAIMS, RESOLVER_LOADING};
+use proto::metadata::{NEEDLESS_CLAIMS, PREFERRED, RESOLVER_LOADING};
 use std::io;
 use std::net::Ipv4Addr;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -39,6 +39,8 @@ pub struct HealthAnswer<'a> {
     pub is_resolver_loading: bool,
     /// The virtual addresses whose claims this machine can end.
     pub needless_claims: Vec<Ipv4Addr>,
+    /// The virtual addresses that prefer this machine.
+    pub preferred: Vec<Ipv4Addr>,
 }
 
 impl<'a> HealthAnswer<'a> {
@@ -47,7 +49,12 @@ impl<'a> HealthAnswer<'a> {
         let reply = Reply::parse(answer.as_bytes())?;
         let body = str::from_utf8(reply.body?).ok()?;
         let checks: Vec<_> = body.lines().filter_map(HealthCheck::parse).collect();
-        let claims = String::from_utf8_lossy(reply.header(NEEDLESS_CLAIMS).unwrap_or_default());
+        let addresses_in = |header: &str| -> Vec<Ipv4Addr> {
+            let list = String::from_utf8_lossy(reply.header(header).unwrap_or_default());
+            list.split(',')
+                .filter_map(|ip| ip.trim().parse().ok())
+                .collect()
+        };
         Some(Self {
             is_healthy: match reply.status? {
                 200 => Some(true),
@@ -56,10 +63,8 @@ impl<'a> HealthAnswer<'a> {
             },
             has_other_lines: checks.len() < body.lines().count(),
             is_resolver_loading: reply.header(RESOLVER_LOADING).is_some(),
-            needless_claims: claims
-                .split(',')
-                .filter_map(|ip| ip.trim().parse().ok())
-                .collect(),
+            needless_claims: addresses_in(NEEDLESS_CLAIMS),
+            preferred: addresses_in(PREFERRED),
             checks,
         })
     }

@@ -10,11 +10,11 @@ mod last;
 mod lease_wait;
 mod mistakes;
 mod obstacles;
-pub(crate) mod preference;
 mod process;
 mod report;
 mod rounds;
 mod service;
+mod users_keepalived;
 mod watchdog;
 
 pub(crate) use dhcp::{name_dhcp_servers, openwrt_steps};
@@ -23,6 +23,7 @@ pub use keepalived::run;
 pub(crate) use last::{holds_one, refuse_last, warn_of_last};
 pub use process::become_keepalived;
 pub use report::{VipAdded, VipRemoved};
+pub(crate) use users_keepalived::{UsersKeepalived, note_way_back};
 
 use crate::User;
 use crate::machine_names::MachineNames;
@@ -275,8 +276,8 @@ fn read(path: &Path) -> Result<Vec<Vip>, Failure> {
 pub struct Add {
     /// A free address in a network of this machine.
     pub address: Ipv4Addr,
-    /// Whether this machine takes the address back from a machine that is no better. `None`: as before, and for a new
-    /// address as [`Self::prefer_by_default`] decides.
+    /// Whether this machine takes the address back from a machine that is no better. `None`: as before; for a new
+    /// address, the node then derives that from the resolvers.
     pub prefer: Option<bool>,
     /// A second address that moves with the first.
     pub ipv6: Option<Ipv6Addr>,
@@ -284,28 +285,11 @@ pub struct Add {
     pub router_id: Option<NonZeroU8>,
     /// Whether the rank ignores the upstream server.
     pub no_upstream_check: bool,
-    /// Whether a second address in one network needs no question.
+    /// Whether a second address in one network, and the replacement of the user's keepalived, need no question.
     pub yes: bool,
 }
 
 impl Add {
-    /// Sets `prefer` if no option has, the address is new here, and the home had this resolver before.
-    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<(), Failure> {
-        if self.prefer.is_some() || settings.all.iter().any(|vip| vip.address == self.address) {
-            return Ok(());
-        }
-        let Some((_, status)) = in_one_thread(async { Ok(settings.status().await) })? else {
-            return Ok(());
-        };
-        let interfaces = Interfaces::list();
-        let mut nodes = status.nodes.iter();
-        let own = nodes.find(|node| node.reachable && is_own_node(node, &interfaces));
-        let is_due =
-            own.is_some_and(|own| preference::is_due(&status.answer, own.id, self.address));
-        self.prefer = Some(is_due);
-        Ok(())
-    }
-
     fn chosen_router_id(&self) -> NonZeroU8 {
         let [.., last] = self.address.octets();
         self.router_id
@@ -326,6 +310,9 @@ pub fn existing(settings: &Settings, wanted: &Add) -> Result<Option<Unchanged<Vi
     };
     let mut existing = Existing::new(format!("the virtual IP {}", found.address));
     existing.compare_given("--prefer", Some(found.prefer), wanted.prefer);
+    if wanted.prefer == Some(false) {
+        existing.compare("--no-prefer", [found.no_prefer], [true]);
+    }
     existing.compare("--ipv6", found.ipv6, wanted.ipv6);
     existing.compare(
         "--router-id",
@@ -359,8 +346,14 @@ pub fn add<P>(
 ) -> Result<WithChanged<VipAdded>, Failure> {
     let (interfaces, address) = (Interfaces::list(), arguments.address);
     let before = settings.all.iter().find(|it| it.address == address);
+    let replaced = UsersKeepalived::in_use(address, settings.service);
+    if let Some(replaced) = &replaced {
+        replaced.check_replaceable(address, arguments.ipv6, settings.service)?;
+    }
     let is_own = |ip: &IpAddr| {
-        interfaces.have(*ip) && before.is_none_or(|it| it.addresses().all(|known| known != *ip))
+        let is_virtual = before.is_some_and(|vip| vip.addresses().any(|known| known == *ip))
+            || replaced.as_ref().is_some_and(|replaced| replaced.has(*ip));
+        interfaces.have(*ip) && !is_virtual
     };
     let wanted = [Some(address.into()), arguments.ipv6.map(IpAddr::V6)];
     if let Some(ip) = wanted.into_iter().flatten().find(is_own) {
@@ -375,6 +368,10 @@ pub fn add<P>(
         prefer: arguments
             .prefer
             .unwrap_or(before.is_some_and(|vip| vip.prefer)),
+        no_prefer: match arguments.prefer {
+            Some(prefer) => !prefer,
+            None => before.is_some_and(|vip| vip.no_prefer),
+        },
         pihole: resolver
             .as_ref()
             .is_some_and(|resolver| resolver.kind.profile().is_pihole),
@@ -398,11 +395,21 @@ pub fn add<P>(
             .rfind(|it| it.addresses.contains(&address))
             .cloned()
     };
-    let free = admission::check_free(&new, is_here, resolver.as_ref(), &settings, advertised);
-    let nodes = in_one_thread(free)?;
+    admission::check_outside_pool(address, resolver.as_ref())?;
+    let nodes = if replaced.is_some() {
+        // Whichever machine of the user answers at the address, it is meant for DNS.
+        let cluster = in_one_thread(async { Ok(settings.cluster().await) })?;
+        cluster.map(|(_, nodes)| nodes).unwrap_or_default()
+    } else {
+        in_one_thread(admission::check_free(&new, is_here, &settings, advertised))?
+    };
     admission::try_resolver(&new, own, is_here, resolver.as_ref())?;
     match &*heard {
-        Ok(heard) => warnings.extend(mistakes::check_id(&new, before.is_some(), heard)?),
+        Ok(heard) => {
+            let mut lasting = heard.clone();
+            lasting.retain(|group| replaced.as_ref().is_none_or(|old| !old.has_sent(group)));
+            warnings.extend(mistakes::check_id(&new, before.is_some(), &lasting)?);
+        }
         Err(cause) => warnings.push(format!(
             "cannot test whether the id of VRRP is free: {cause}"
         )),
@@ -477,25 +484,41 @@ pub fn add<P>(
         let fact = format!("{node} has {other} in this network");
         confirm_second(address, &fact, user)?;
     }
+    if let Some(replaced) = &replaced
+        && !arguments.yes
+    {
+        in_one_thread(replaced.confirm(address, user))?;
+    }
     // The names come first, because the address may move here at once.
     let has_new_names = own_node.is_some() && settings.share_machine_names(address, user);
 
     let bar = progress();
     LeaseWait::of(&settings, address).cancel()?;
     let changed = before != Some(&new)
+        || replaced.is_some()
         || settings
             .service
             .is_some_and(|service| !service::works_with(service, &settings.all));
-    if changed {
-        settings.replace(&all)?;
-    } else if let Some(service) = settings.service {
-        service::enable(service)?;
-    }
     let is_held_elsewhere = !is_here && is_held(&nodes, address);
-    if settings.service.is_some() {
+    let start = || {
+        if changed {
+            settings.replace(&all)?;
+        } else if let Some(service) = settings.service {
+            service::enable(service)?;
+        }
+        if settings.service.is_none() {
+            return Ok(());
+        }
         service::until_started(address, || {
             is_held_elsewhere || admission::neighbour(address.into(), &new.interface).is_some()
-        })?;
+        })
+    };
+    let is_held_by_node = others.iter().any(|node| holds(node, address));
+    match settings.service {
+        Some(service) if replaced.is_some() => {
+            users_keepalived::replace(&settings, service, &new, is_held_by_node, start)?;
+        }
+        _ => start()?,
     }
     let is_stored = in_one_thread(async {
         let is_stored = settings.until_stored(address, &all).await;
@@ -505,6 +528,14 @@ pub fn add<P>(
         Ok(is_stored)
     })?;
     drop(bar);
+    if replaced.is_some() {
+        user.note("Your keepalived is stopped and disabled.");
+        if !is_held_by_node {
+            user.note(&format!(
+                "Set up its other machines next. Until then, one of them has {address}, too, and the status reports that."
+            ));
+        }
+    }
     if !is_stored {
         user.warn(&format!("the cluster has not stored {address} yet, so a backup lacks it: see `router-hosts status`"));
     }
@@ -535,6 +566,10 @@ pub fn add<P>(
         warn_of_short_names(status, user);
         warn_of_single_upstream(status, address, &interfaces, user);
     }
+    let is_chosen = status
+        .as_ref()
+        .zip(own_node)
+        .is_some_and(|((_, status), own)| is_preferred(status, own.id, address));
     let routers = status.map(|(_, status)| status.routers).unwrap_or_default();
     let files = ClientFiles::new(atomic_file::directory(&settings.path));
     let probe = in_one_thread(async {
@@ -551,7 +586,7 @@ pub fn add<P>(
     let report = VipAdded {
         address,
         ipv6: new.ipv6,
-        is_preferred: new.prefer,
+        is_preferred: new.prefer || (is_chosen && !new.no_prefer),
         interface: new.interface,
         resolver: Kind::of(resolver.as_ref()).to_string(),
         is_running: settings.service.is_some(),
@@ -678,9 +713,20 @@ fn state_on(node: &NodeStatus, address: Ipv4Addr) -> Option<VipState> {
         .map(|it| it.state)
 }
 
+fn holds(node: &NodeStatus, address: Ipv4Addr) -> bool {
+    let mut all = node.vips.iter();
+    all.any(|vip| vip.is_here && vip.address == address.to_string())
+}
+
 fn is_held(nodes: &[NodeStatus], address: Ipv4Addr) -> bool {
-    let mut all = nodes.iter().flat_map(|it| &it.vips);
-    all.any(|it| it.is_here && it.address == address.to_string())
+    nodes.iter().any(|node| holds(node, address))
+}
+
+/// Whether the node `id` reports that `address` prefers its machine.
+fn is_preferred(status: &Status, id: u64, address: Ipv4Addr) -> bool {
+    let own = status.answer.nodes.iter().filter(|node| node.id == id);
+    own.flat_map(|node| &node.vips)
+        .any(|vip| vip.is_preferred && vip.address == address.to_string())
 }
 
 /// Whether a node holds `address`, and its keepalived runs.
@@ -696,8 +742,8 @@ fn is_own_node(node: &NodeStatus, interfaces: &Interfaces) -> bool {
         .is_ok_and(|it: SocketAddr| interfaces.have(it.ip()))
 }
 
-/// Hands an address over, and stops sharing it. Without `force`, another node must be able to take it, or the DHCP leases
-/// that name it must have ended.
+/// Hands an address over, and stops sharing it. Without `force`, another node or the user's keepalived must be able to take
+/// it, or the DHCP leases that name it must have ended.
 pub fn remove(
     settings: &Settings,
     address: Ipv4Addr,
@@ -723,6 +769,7 @@ pub fn remove(
     if !in_one_thread(async { Ok(settings.until_stored(address, &rest).await) })? {
         user.warn(&format!("the cluster has not stored the removal yet, so a backup or a recovery still has {address}: see `router-hosts status`"));
     }
+    note_way_back(address, user);
     Ok(VipRemoved {
         removed: address,
         is_stopped: settings.service.is_some(),

@@ -9,6 +9,7 @@ mod entries;
 pub mod exports;
 pub mod hosts_file;
 pub mod json;
+pub mod keepalived_conf;
 pub mod lease_files;
 pub mod migrate;
 pub mod node_config;

@@ -75,6 +75,7 @@ pub const TARGETS: &[Target] = &[
     target("hosts_file", files::hosts_file::run),
     target("join_token", join_token::run),
     target("json", files::json::run),
+    target("keepalived_conf", files::keepalived_conf::run),
     target("lease_files", files::lease_files::run),
     target("lease_lists", lease_lists::run),
     target("log_segments", log_segments::run),

@@ -3,8 +3,8 @@
 use super::setup::{join, typed};
 use super::{addresses, deploy, form, machine, until_addresses, until_problem, with_dnsmasq};
 use crate::dns_connect::pihole;
+use crate::support::Switch;
 use crate::support::namespaces::Machine;
-use crate::support::{Switch, wait_for};
 
 const VIP: &str = "192.168.1.53";
 
@@ -65,13 +65,11 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
     typed(&a, &join(&b, ""), "\n\n");
     until_holder(&a);
 
-    // The same default holds for `vip add`, with and without a terminal.
+    // `vip add` says so, and stores no preference.
     let remove = format!("router-hosts vip remove {VIP} --force");
-    a.run(&format!(
-        "{remove}; {add}; grep 'prefer = true' /etc/router-hosts/vip.toml"
-    ));
     let shown = typed(&a, &format!("{remove}; {add}"), "");
     assert!(shown.contains("prefers this machine"), "{shown}");
+    a.run("grep 'prefer = false' /etc/router-hosts/vip.toml");
     until_holder(&a);
 
     // The machine returns after a deletion, and its job is late.
@@ -103,37 +101,30 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
 }
 
 #[test]
-fn without_a_preference_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_hole() {
+fn the_virtual_ip_goes_to_the_pi_hole_and_not_to_a_replacement() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
-    let b = machine(&switch, "b", 12);
-    pihole::install(&b, "");
+    let [b, c] = [("b", 12), ("c", 13)].map(|(name, number)| {
+        let machine = machine(&switch, name, number);
+        pihole::install(&machine, "");
+        machine
+    });
     form(&a, &[&b]);
-    let add = format!("router-hosts vip add {VIP} --no-upstream-check --no-prefer");
+    let add = format!("router-hosts vip add {VIP} --no-upstream-check");
     a.run(&add);
     until_holder(&a);
     b.run(&add);
-
-    let advice = || {
-        let report = a.json("router-hosts doctor -f json || [ $? = 1 ]");
-        let mut todo = report["todo"].as_array().unwrap().iter();
-        todo.find(|step| step["text"].as_str().unwrap().contains("ad blocking of b"))
-            .cloned()
-    };
-    let step = wait_for("doctor has the advice", || {
-        advice().ok_or("none".to_owned())
-    });
-    assert_eq!(step["on"][0], "b");
-    b.run(
-        step["command"]
-            .as_str()
-            .unwrap()
-            .trim_start_matches("sudo "),
-    );
     until_holder(&b);
-    wait_for("the advice has ended", || {
-        advice().map_or(Ok(()), |step| Err(step.to_string()))
-    });
+
+    a.run(&format!("{add} --prefer"));
+    until_holder(&a);
+    a.run("systemctl stop router-hosts-vip");
+    until_holder(&b);
+    c.run(&format!("{} --connect", join(&b, "--replaces a")));
+    c.until("grep -x 'rank = 220' /run/router-hosts-vip/findings.toml");
+    b.until("grep -x 'rank = 224' /run/router-hosts-vip/findings.toml");
+    until_holder(&b);
+    c.run("grep 'prefer = false' /etc/router-hosts/vip.toml");
 }
 
 /// Whether the node has the key.

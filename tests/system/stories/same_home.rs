@@ -15,7 +15,6 @@ fn enter_a_script_and_ansible_give_the_same_home() {
     });
     for part in [
         "allow_edits = true",
-        "prefer = true",
         "server=192.168.1.1",
         "applied-by:resolver=attic",
     ] {
@@ -55,6 +54,7 @@ fn home(set_up: impl Fn(&Lan, &[Debian<'_>; 2])) -> String {
 
     set_up(&lan, &machines);
     until_redundant(attic);
+    attic.until("sudo grep -x 'rank = 224' /run/router-hosts-vip/findings.toml");
     let servers = ["192.168.1.11", "192.168.1.12", VIP];
     lan.until_answer(&servers, "nas.lan", "192.168.1.8");
     lan.until_answer(&servers, "cellar.lan", "192.168.1.12");

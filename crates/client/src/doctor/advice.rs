@@ -1,9 +1,8 @@
 //! The list of things to do: the problems of the status, and then what the setup lacks.
 
-use diagnosis::dns::{Judgement, Kind, Machine, Member, Service};
+use diagnosis::dns::{Judgement, Kind, Machine, Service};
 use diagnosis::wire;
 use findings::Code;
-use findings::connection::ResolverKind;
 use findings::faults::vip::Options;
 use hosts::shell::{Shell, Task};
 use hosts::trust::RouterKind;
@@ -33,11 +32,6 @@ pub(super) fn all(
         services
             .iter()
             .filter_map(|service| address(status, machines, service)),
-    );
-    all.extend(
-        services
-            .iter()
-            .filter_map(|service| preference(status, service)),
     );
     all.extend(failures.iter().flat_map(|cost| upstream(cost, services)));
     all.extend(super::router_loss::steps(judgement));
@@ -375,33 +369,6 @@ fn address(status: &Status, machines: &[Machine<'_>], service: &Service<'_>) -> 
         &as_root(&words, on.iter().copied()),
         &lacking,
     ))
-}
-
-/// A virtual IP that would stay at a resolver without ad blocking, as after a setup by a script or by version 0.9.
-fn preference(status: &Status, service: &Service<'_>) -> Option<Advice> {
-    let address = service.virtual_address()?;
-    // A silent machine may have the preference.
-    let may_prefer = |member: &Member<'_>| member.report.is_none_or(|report| report.prefer);
-    if service.members.iter().any(may_prefer) {
-        return None;
-    }
-
-    let sharing = machines_of(service);
-    let blocks_ads = |machine: &Machine<'_>| {
-        let kind = wire::machine(machine.node).connection.kind;
-        kind.map(ResolverKind::blocks_ads)
-    };
-    let blocking = *sharing.iter().find(|one| blocks_ads(one) == Some(true))?;
-    let other = sharing.iter().find(|one| blocks_ads(one) == Some(false))?;
-    let text = format!(
-        "Once {} has {address}, it keeps it, and devices can lose the ad blocking of {}. Let the virtual IP return",
-        other.name(),
-        blocking.name()
-    );
-    let arguments = options(status, service, address).arguments(address);
-    let words = Vec::from_iter(arguments.iter().map(String::as_str).chain(["--prefer"]));
-    let command = as_root(&words, [blocking]);
-    Some(advice(Level::Risk, &text, &command, &[blocking]))
 }
 
 /// A virtual address needs the package.

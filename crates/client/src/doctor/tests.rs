@@ -272,32 +272,6 @@ fn an_address_on_one_of_three_boxes_gets_a_command_with_its_options() {
 }
 
 #[test]
-fn a_virtual_ip_that_would_not_return_to_the_only_pi_hole_gets_a_command() {
-    let advice = |kinds: [&str; 2], prefers: [bool; 2]| {
-        let states = [("a", State::Holds), ("b", State::Standby)];
-        let mut nodes = states.map(|(name, state)| node(name, "", Some(state)));
-        for (index, node) in nodes.iter_mut().enumerate() {
-            node.shell.get_or_insert_default().resolver_kind = kinds[index].into();
-            node.vips[0].ipv6 = "fd00::53".into();
-            node.vips[0].prefer = prefers[index];
-        }
-        let mut all = commands(&doctor(&status(0, nodes.into(), None)));
-        all.retain(|command| command.starts_with("vip add"));
-        all
-    };
-    let add = "vip add 192.168.1.53 --ipv6 fd00::53 --prefer [b]";
-    assert_eq!(advice(["dnsmasq", "pihole"], [false, false]), [add]);
-    for (kinds, prefers) in [
-        (["dnsmasq", "pihole"], [false, true]),
-        (["dnsmasq", "pihole"], [true, false]),
-        (["adguard", "pihole"], [false, false]),
-        (["", "pihole"], [false, false]),
-    ] {
-        assert!(advice(kinds, prefers).is_empty(), "{kinds:?} {prefers:?}");
-    }
-}
-
-#[test]
 fn a_holder_beside_a_claim_supports_no_promise() {
     let mut nodes = ["a", "b"].map(|name| node(name, "", Some(State::Holds)));
     nodes[0].vips[0].rank = 240;

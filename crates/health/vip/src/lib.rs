@@ -2,14 +2,16 @@
 //!
 //! `vip run` sends the [`questions`], derives the machine's [`rank`], and writes its [`observations`] to a file; keepalived
 //! moves the address. The node makes its [`report`] from that file, and its [`witness`] adds what only other machines can
-//! see. `diagnosis::dns` judges the reports of all machines. Functions that read files or interfaces block.
+//! see, and the preferred machine. `diagnosis::dns` judges the reports of all machines. Functions that read files or interfaces block.
 #![forbid(unsafe_code)]
 
 pub mod hand_over;
 mod interfaces;
+pub mod keepalived_conf;
 pub mod last_error;
 pub mod observations;
 mod own_lease;
+mod preference;
 pub mod questions;
 pub mod rank;
 pub mod reload;

@@ -1,7 +1,8 @@
 //! The rule for the rank of this machine at one address. It reads no clock and no socket (ADR 49).
 //!
 //! No machine releases the address: one with a higher rank takes it. A holder cannot see its own firewall, so a standby
-//! that gets no answers from the address claims it with a rank above all others.
+//! that gets no answers from the address claims it with a rank above all others. A machine that returns may have old names,
+//! so it waits with a low priority until it has caught up.
 
 #[cfg(test)]
 mod tests;
@@ -56,7 +57,10 @@ pub struct Round {
 /// The state of the rule.
 #[derive(Debug, Default)]
 pub struct Ranking {
+    /// `--prefer`.
     prefers: bool,
+    /// Whether the node has chosen this machine by its resolver.
+    is_chosen: bool,
     /// `None` with `--no-upstream-check`.
     upstream: Option<Upstream>,
     /// Whether a route keeps the answers from some devices.
@@ -65,6 +69,8 @@ pub struct Ranking {
     node: NodeHealth,
     /// Whether the names were current once since the node's start.
     was_current: bool,
+    /// After a return: until when the machine waits for current names. `None` once it has them.
+    waits_until: Option<Instant>,
     holds: bool,
     /// The rounds in a row at whose end the interface had the address.
     held_rounds: u8,
@@ -129,9 +135,10 @@ impl Upstream {
 
 impl Ranking {
     /// The state at the start of the service.
-    pub fn new(vip: &Vip) -> Self {
+    pub fn new(vip: &Vip, now: Instant) -> Self {
         Self {
             prefers: vip.prefer,
+            waits_until: Some(now + CATCH_UP_TIME),
             upstream: (!vip.no_upstream_check).then(Upstream::default),
             ..Self::default()
         }
@@ -167,6 +174,10 @@ impl Ranking {
     /// priorities, the higher IP address would then keep it, even on the machine with the bad link. So a holder adds a bonus.
     pub fn priority(&self, now: Instant) -> u8 {
         let rank = self.observation(now).rank;
+        if self.is_waiting(now) && (IPV4_ONLY..CLAIMED).contains(&rank) {
+            // Of machines that all wait, as after a power cut, the best one takes a free address.
+            return WAITING + (rank - IPV4_ONLY) / WAITING_STEP;
+        }
         if !(ANSWERING..CLAIMED).contains(&rank) {
             return rank;
         }
@@ -180,6 +191,25 @@ impl Ranking {
             return rank + HOLDER_BONUS;
         }
         rank
+    }
+
+    /// Whether the machine has returned, and leaves the address to each holder whose resolver answers. The wait has an end,
+    /// because a machine without a node or a quorum never catches up, and may be the only one with Internet names.
+    fn is_waiting(&self, now: Instant) -> bool {
+        self.node.is_expected
+            && !self.node.is_current
+            && self.held_rounds < SETTLED_ROUNDS
+            && self.waits_until.is_some_and(|end| now < end)
+    }
+
+    /// Notes that the machine is cut off from the network of the address, and may miss changes.
+    pub fn note_no_link(&mut self, now: Instant) {
+        self.waits_until = Some(now + CATCH_UP_TIME);
+    }
+
+    /// Notes whether the node has chosen this machine as the preferred one. That is no fault, so it ends no claim.
+    pub const fn note_preference(&mut self, is_chosen: bool) {
+        self.is_chosen = is_chosen;
     }
 
     /// Notes that a command restarts the resolver. The handover lasts until the resolver has answered twice after the last
@@ -233,7 +263,7 @@ impl Ranking {
             (8, self.node.is_current),
             (
                 4,
-                self.prefers && (self.was_current || !self.node.is_expected),
+                (self.prefers || self.is_chosen) && (self.was_current || !self.node.is_expected),
             ),
             (1, self.node.is_unseen),
         ];
@@ -278,6 +308,16 @@ impl Ranking {
 
     /// Notes the state of the node.
     pub fn note_node(&mut self, now: Instant, node: NodeHealth) {
+        let has_started = node.runs && !self.node.runs;
+        // A node that keeps crashing must not prolong the wait.
+        let has_just_waited = self
+            .waits_until
+            .is_some_and(|end| now < end + CATCH_UP_TIME);
+        if node.is_current {
+            self.waits_until = None;
+        } else if has_started && !has_just_waited {
+            self.waits_until = Some(now + CATCH_UP_TIME);
+        }
         self.update(now, |it| {
             it.was_current = node.runs && (it.was_current || node.is_current);
             it.node = node;
@@ -442,6 +482,15 @@ pub const fn is_without_node(rank: u8) -> bool {
 
 /// The rank of a removed machine whose resolver answers. Its names are old, so it beats only silent resolvers.
 const REMOVED: u8 = 50;
+
+/// The lowest priority of a machine that waits until it has caught up. All of them are below [`IPV4_ONLY`].
+const WAITING: u8 = REMOVED + 1;
+
+/// The points of the rank that raise that priority by 1.
+const WAITING_STEP: u8 = 20;
+
+/// The longest wait. A router needs some seconds for its node, and then for the restart that disables its outdated entries.
+const CATCH_UP_TIME: Duration = Duration::from_mins(1);
 
 /// What a holder adds to its priority: less than any term of the rank that should move the address.
 const HOLDER_BONUS: u8 = 2;

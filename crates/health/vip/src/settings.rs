@@ -22,9 +22,12 @@ pub struct Vip {
     pub interface: String,
     /// The id of VRRP.
     pub router_id: NonZeroU8,
-    /// Whether the address returns to this machine.
+    /// Whether the user has chosen this machine as the preferred one. Otherwise its node derives that.
     #[serde(default)]
     pub prefer: bool,
+    /// Whether the user has ruled that out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_prefer: bool,
     /// Whether the resolver is Pi-hole.
     #[serde(default)]
     pub pihole: bool,

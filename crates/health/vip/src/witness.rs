@@ -1,6 +1,7 @@
 //! What a machine cannot see itself: the nodes of an address ask each other's resolvers, and read the results in each
 //! other's reports (ADR 49).
 
+use crate::preference::Preference;
 use crate::questions::{Asker, upstream_answers};
 use crate::rank::{CLAIMED, SILENT};
 use crate::tcp_test::TcpTest;
@@ -26,6 +27,7 @@ pub struct Witness {
     /// The comparison of upstream servers, while only another machine reports answers from its server.
     upstream: Option<UpstreamTest>,
     earlier_holder: String,
+    preference: Preference,
     /// The rounds for which the reports of the others may still have misses from the last outage of this machine.
     stale_rounds: u8,
 }
@@ -60,6 +62,7 @@ impl Witness {
         nodes: &[NodeStatus],
     ) {
         let others = others(report, own, nodes);
+        self.follow_preference(report, own, nodes, &others);
         let holder = others.iter().find(|(_, other)| other.is_here);
         // Two nodes that hold the address are a problem with another remedy.
         if matches!(obstacle(report), Some(Obstacle::Shared { .. })) && holder.is_some() {
@@ -84,6 +87,25 @@ impl Witness {
             report.set_state(State::Unfit);
             set_obstacle(report, Some(&unreached));
         }
+    }
+
+    fn follow_preference(
+        &mut self,
+        report: &mut VirtualAddress,
+        own: u64,
+        nodes: &[NodeStatus],
+        others: &[Other],
+    ) {
+        let report_of = |node: &NodeStatus| {
+            if node.id == own {
+                return Some(&*report);
+            }
+            let other = others.iter().find(|(name, _)| *name == node.name);
+            other.map(|(_, other)| other)
+        };
+        self.preference
+            .note(nodes.iter().map(|node| (node, report_of(node))));
+        report.is_preferred = report.prefer || self.preference.node() == Some(own);
     }
 
     /// A miss from a time when the machine could not answer says nothing about its firewall.

@@ -3,7 +3,7 @@
 //! systemd-resolved stays as it is: dnsmasq binds single addresses, and takes no upstream server from it.
 
 use super::machine::Machine;
-use super::{Options, gateway};
+use super::{Options, gateway, virtual_ip};
 use crate::User;
 use crate::resolver::find::Resolver;
 use crate::resolver::{DNSMASQ_FILE, not_found, pinning};
@@ -40,6 +40,7 @@ pub(super) async fn prepare(
     }
     if let Some(address) = setup.vip {
         crate::vip::check_place(address)?;
+        virtual_ip::confirm_replacement(machine, &setup, address, user).await?;
     }
     if has_no_dns || setup.connect == Some(false) {
         return Ok(setup);

@@ -88,7 +88,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     let routers = match place {
         Place::Alone(Some(_)) => {
             let mut client = client_of_node(&files, Some(ALONE_TIME)).await?;
-            client.status_without_hashes().await?.routers
+            client.status_without_hashes().await?.routers_and_access_points()
         }
         _ => Vec::new(),
     };
@@ -184,6 +184,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
             "this machine shares {} no longer: `router-hosts vip list` on another machine shows who does",
             vip.address
         ));
+        vip::note_way_back(vip.address, user);
     }
     if let Some(names) = due_before_stop {
         names.hand_over().await.map_err(not_kept)?;

@@ -1,5 +1,6 @@
 //! Finds the address of this machine for other nodes.
 
+use crate::vip::UsersKeepalived;
 use client::endpoint::{Endpoint, PORT};
 use reports::failure::Failure;
 use std::net::{IpAddr, SocketAddr};
@@ -17,11 +18,11 @@ pub(super) fn find(typed: Option<&Endpoint>, used: Option<IpAddr>) -> Result<Str
     }
     let interfaces = vip::Interfaces::list();
     // A virtual address moves to other machines.
-    let all = interfaces
-        .all()
-        .filter(|(ip, _)| !interfaces.is_virtual(*ip));
+    let of_keepalived = UsersKeepalived::running_addresses();
+    let moves = |ip: &IpAddr| interfaces.is_virtual(*ip) || of_keepalived.contains(ip);
+    let all = interfaces.all().filter(|(ip, _)| !moves(ip));
     let all = all.map(|(ip, name)| (ip, name.to_owned()));
-    let used = used.filter(|ip| !interfaces.is_virtual(*ip));
+    let used = used.filter(|ip| !moves(ip));
     let chosen = choose(all.collect(), used).map_err(Failure::usage)?;
     Ok(SocketAddr::new(chosen, PORT).to_string())
 }

@@ -98,7 +98,15 @@ async fn restore_on(
     }
     let setup = &blank::prepare(machine, setup, user).await?;
     let name = &restore.config().name;
-    let choice = Choice::among(&remembered, name, setup, !clients_kept, user).await?;
+    let choice = Choice::among(
+        &remembered,
+        name,
+        machine.service,
+        setup,
+        !clients_kept,
+        user,
+    )
+    .await?;
     if let Some(own) = choice.site(setup).or(restore.config().site.as_ref()) {
         sites.remove(own.as_str());
     }
@@ -183,7 +191,7 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
 
 /// The routers that the restored cluster has, or the commands that add them again.
 fn describe_routers(state: &Projection, are_kept: bool) -> Vec<String> {
-    let routers = state.routers();
+    let routers = state.routers_and_access_points();
     let names = Vec::from_iter(routers.iter().map(|it| it.name.as_str())).join(", ");
     if routers.is_empty() {
         return Vec::new();

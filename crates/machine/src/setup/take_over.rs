@@ -11,7 +11,8 @@ use super::{Options, TakeOver, entries, running};
 use crate::User;
 use crate::config::{NO_SITE, Setting};
 use crate::resolver::pinning;
-use crate::system::apt;
+use crate::system::{Service, apt};
+use crate::vip::UsersKeepalived;
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -122,6 +123,7 @@ impl Choice {
     pub(super) async fn among(
         remembered: &Remembered,
         name: &str,
+        service: Option<Service>,
         setup: &Options,
         is_practice: bool,
         user: &impl User,
@@ -147,10 +149,15 @@ impl Choice {
                 offer.connects &= may_connect;
             }
             offer.follows = offer.connects && consequence.is_some();
-            let consequence = match &consequence {
+            let mut consequence = match &consequence {
                 Some(line) if offer.follows => format!("{line}\n"),
                 _ => String::new(),
             };
+            for vip in &offer.addresses {
+                if let Some(keepalived) = UsersKeepalived::in_use(vip.address, service) {
+                    consequence += &format!("{}\n", keepalived.consequence(vip.address));
+                }
+            }
             let mut text = offer.text() + &consequence;
             choice.has_offered_address |= !offer.addresses.is_empty();
             let missing = missing_package(&offer);
@@ -205,7 +212,15 @@ impl Choice {
     ) -> Self {
         let chosen = match Remembered::in_cluster(machine, config).await {
             Ok(remembered) => {
-                let mut chosen = Self::among(&remembered, &config.name, setup, false, user).await;
+                let mut chosen = Self::among(
+                    &remembered,
+                    &config.name,
+                    machine.service,
+                    setup,
+                    false,
+                    user,
+                )
+                .await;
                 if let Ok(choice) = &mut chosen
                     && choice.succession.predecessor.is_some()
                 {
@@ -336,11 +351,8 @@ impl Choice {
         }
         for vip in &self.accepted.addresses {
             let words = add_address(machine, vip);
-            // The old machine or the member has had all these addresses. A successor keeps the option of its predecessor.
-            let mut own_words = [words.as_slice(), &["--yes".to_owned()]].concat();
-            if !self.accepted.is_shared && !vip.prefer {
-                own_words.push("--no-prefer".to_owned());
-            }
+            // The old machine or the member has had all these addresses.
+            let own_words = [words.as_slice(), &["--yes".to_owned()]].concat();
             if is_unfit || install.is_some() || !run(machine, &own_words, user) {
                 missing.push(format!("`{}`", line(&words)));
             }
@@ -382,14 +394,15 @@ pub(super) async fn share(
         .flat_map(|row| row.addresses)
         .find(|known| known.address == address);
     let words = match &known {
-        Some(known) => add_address(
-            machine,
-            &MachineAddress {
-                prefer: false,
-                ..*known
-            },
-        ),
-        None => placed(machine, ["vip", "add", &address.to_string()]),
+        Some(known) => add_address(machine, known),
+        None => {
+            let mut words = placed(machine, ["vip", "add", &address.to_string()]);
+            let replaced = UsersKeepalived::in_use(address, machine.service);
+            if let Some(ipv6) = replaced.and_then(|keepalived| keepalived.ipv6()) {
+                words.extend(["--ipv6".into(), ipv6.to_string()]);
+            }
+            words
+        }
     };
 
     pinning::pin_if_at_risk(user).await;
@@ -404,7 +417,7 @@ pub(super) async fn share(
     Ok(is_added)
 }
 
-/// Just after its start, a node may not listen yet, and `vip add` would choose the preferred machine by an incomplete status.
+/// Just after its start, a node may not listen yet, and `vip add` would test the address with an incomplete status.
 async fn until_settled(machine: &Machine) {
     if machine.service.is_some()
         && let Err(failure) = running::settled_status(&machine.client).await
@@ -435,6 +448,7 @@ fn placed<const N: usize>(machine: &Machine, words: [&str; N]) -> Vec<String> {
     words
 }
 
+/// `--prefer` is left out. It is about one resolver, whose block lists another machine may lack.
 fn add_address(machine: &Machine, it: &MachineAddress) -> Vec<String> {
     let mut words = placed(machine, ["vip", "add", &it.address.to_string()]);
     let [.., usual_id] = it.address.octets();
@@ -446,7 +460,6 @@ fn add_address(machine: &Machine, it: &MachineAddress) -> Vec<String> {
             .iter()
             .flat_map(|ip| ["--ipv6".into(), ip.to_string()]),
     );
-    words.extend(it.prefer.then(|| "--prefer".into()));
     words.extend(it.no_upstream_check.then(|| "--no-upstream-check".into()));
     words
 }

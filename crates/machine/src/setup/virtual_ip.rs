@@ -4,8 +4,9 @@ use super::machine::Machine;
 use super::{Options, take_over};
 use crate::User;
 use crate::system::apt;
-use reports::failure::{Failure, reasons};
-use std::net::Ipv4Addr;
+use crate::vip::UsersKeepalived;
+use reports::failure::{Exit, Failure, reasons};
+use std::net::{IpAddr, Ipv4Addr};
 
 /// The virtual IPs of this machine.
 pub(super) fn present(machine: &Machine) -> Result<Vec<Ipv4Addr>, Failure> {
@@ -31,12 +32,33 @@ pub(super) async fn set_up(
             Err(Failure::of(reasons::VIP, message)
                 .hint("correct the cause, and run the command again"))
         }
-        None if may_ask && present.is_empty() => ask(machine, user).await,
+        None if may_ask && present.is_empty() => ask(machine, setup, user).await,
         None => Ok(()),
     }
 }
 
-async fn ask(machine: &Machine, user: &impl User) -> Result<(), Failure> {
+/// Fails if a keepalived of the user has `address`, and cannot or may not be replaced. It changes nothing.
+pub(super) async fn confirm_replacement(
+    machine: &Machine,
+    setup: &Options,
+    address: Ipv4Addr,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let Some(keepalived) = UsersKeepalived::in_use(address, machine.service) else {
+        return Ok(());
+    };
+    // The setup adds no address twice, so it would replace nothing.
+    if present(machine)?.contains(&address) {
+        return Ok(());
+    }
+    keepalived.check_replaceable(address, keepalived.ipv6(), machine.service)?;
+    if setup.has_user {
+        keepalived.confirm(address, user).await?;
+    }
+    Ok(())
+}
+
+async fn ask(machine: &Machine, setup: &Options, user: &impl User) -> Result<(), Failure> {
     let question = if vip::keepalived().is_some() {
         "Virtual IP for failover: a free address outside the DHCP range (Enter: none): "
     } else if apt::is_usable() {
@@ -44,6 +66,13 @@ async fn ask(machine: &Machine, user: &impl User) -> Result<(), Failure> {
     } else {
         return Ok(());
     };
+    // Enter must not take it: the address may be that of a gateway or a web server.
+    let of_keepalived = UsersKeepalived::running_addresses();
+    if let Some(address) = of_keepalived.into_iter().find(IpAddr::is_ipv4) {
+        user.tell(&format!(
+            "Your keepalived has {address}. If devices ask it for DNS, type that address, and router-hosts takes it over.\n"
+        ));
+    }
     for _ in 0..ATTEMPTS_MAX {
         let typed = user.line(question).await?;
         if matches!(typed.trim(), "" | "n" | "no" | "none") {
@@ -54,6 +83,13 @@ async fn ask(machine: &Machine, user: &impl User) -> Result<(), Failure> {
             continue;
         };
         if let Err(failure) = crate::vip::check_place(address) {
+            user.tell(&format!("{}.\n", failure.message));
+            continue;
+        }
+        if let Err(failure) = confirm_replacement(machine, setup, address, user).await {
+            if failure.exit == Exit::Interrupted {
+                return Err(failure);
+            }
             user.tell(&format!("{}.\n", failure.message));
             continue;
         }

@@ -31,6 +31,11 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     // The removal of a package has stopped that service.
     if !vip::is_running() {
         crate::vip::warn_of_last(Path::new(SYSTEM_DIRECTORY), user).await;
+        // That has reported a file that cannot be read.
+        let all = vip::read(&config_path().with_file_name(vip::FILE));
+        for vip in all.unwrap_or_default() {
+            crate::vip::note_way_back(vip.address, user);
+        }
     }
 
     let hosts = names::stored_hosts(&node, user)?;

@@ -153,6 +153,24 @@ impl Service {
         }
     }
 
+    /// Whether the service `name` starts with the machine.
+    pub(crate) fn is_enabled(self, name: &str) -> bool {
+        match self {
+            Self::Systemd => self.tell("is-enabled", name).is_ok(),
+            Self::Procd => self.tell("enabled", name).is_ok(),
+            Self::Image => false,
+        }
+    }
+
+    /// Whether the service `name` runs.
+    pub(crate) fn is_active(self, name: &str) -> bool {
+        match self {
+            Self::Systemd => self.tell("is-active", name).is_ok(),
+            Self::Procd => self.tell("running", name).is_ok(),
+            Self::Image => false,
+        }
+    }
+
     /// Has systemd read its units again. procd runs the present script at each call.
     pub(crate) fn reload(self) -> Result<(), Failure> {
         match self {

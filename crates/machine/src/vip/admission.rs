@@ -21,27 +21,33 @@ use std::time::{Duration, Instant};
 use vip::vrrp::Advertisement;
 use vip::{Interfaces, Vip};
 
+/// Fails if the DHCP server of this machine may give the address to a device.
+pub(super) fn check_outside_pool(
+    address: Ipv4Addr,
+    resolver: Option<&Resolver>,
+) -> Result<(), Failure> {
+    match resolver.and_then(|resolver| resolver.settings.pool_with(address)) {
+        Some(range) => Err(in_use(
+            address,
+            &format!("the DHCP server of this machine has {range}"),
+        )),
+        None => Ok(()),
+    }
+}
+
+fn in_use(address: Ipv4Addr, by: &str) -> Failure {
+    Failure::of(reasons::VIP_IN_USE, format!("{address} is in use: {by}"))
+}
+
 /// Checks that only nodes have the address. Returns the nodes; none if no node answers.
 pub(super) async fn check_free(
     new: &Vip,
     is_here: bool,
-    resolver: Option<&Resolver>,
     settings: &Settings,
     advertised: impl Fn() -> Option<Advertisement>,
 ) -> Result<Vec<NodeStatus>, Failure> {
     let address = new.address;
-    let taken = |by: &str| {
-        Err(Failure::of(
-            reasons::VIP_IN_USE,
-            format!("{address} is in use: {by}"),
-        ))
-    };
-    if let Some(range) = resolver
-        .iter()
-        .find_map(|resolver| resolver.settings.pool_with(address))
-    {
-        return taken(&format!("the DHCP server of this machine has {range}"));
-    }
+    let taken = |by: &str| Err(in_use(address, by));
     let holder = (!is_here).then(|| neighbour(address.into(), &new.interface));
     let holder = holder.flatten();
     if let Some(second) = new.ipv6
@@ -110,7 +116,8 @@ async fn check_successor(
     let message =
         format!("{address} is in use: {from} holds it with VRRP, and is no node that answers");
     Err(Failure::of(reasons::VIP_IN_USE, message).hint(format!(
-        "if that machine is to give it up, run `router-hosts vip remove {address} --force` there, and this command again"
+        "if that machine is to give it up, run `router-hosts vip remove {address} --force` there, and this command again; \
+         if it runs your own keepalived, set up router-hosts there first"
     )))
 }
 

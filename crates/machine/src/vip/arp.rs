@@ -1,4 +1,5 @@
-//! Finds another device that has a virtual address, with the probe of RFC 5227, which changes no ARP cache.
+//! Finds another device that has a virtual address, with the probe of RFC 5227, which changes no ARP cache. Also tells
+//! the devices which machine has an address.
 
 use nix::net::if_::InterfaceFlags;
 use std::io;
@@ -15,8 +16,46 @@ pub(super) struct Probe {
 
 impl Probe {
     /// Asks all devices at `interface` for `address`.
-    #[cfg(target_os = "linux")]
     pub(super) fn send(interface: &str, address: Ipv4Addr) -> io::Result<Self> {
+        let link = Link::open(interface)?;
+        link.request(link.mac, Ipv4Addr::UNSPECIFIED, address)?;
+        Ok(Self {
+            socket: link.socket,
+            address,
+            own: link.all_macs,
+        })
+    }
+
+    /// The MAC of another device that has used the address since then.
+    pub(super) fn owner(self) -> Option<String> {
+        let mut frame = [0; 42];
+        let frames =
+            (0..FRAMES_MAX).map_while(|_| self.socket.recv(&mut frame).ok().map(|_| frame));
+        let mut senders = frames
+            .filter(|it| it[28..32] == self.address.octets())
+            .filter_map(|it| it[22..].first_chunk::<6>().copied());
+        let mac = senders.find(|it| !self.own.contains(it))?;
+        Some(mac.map(|byte| format!("{byte:02x}")).join(":"))
+    }
+}
+
+/// Tells the devices at `interface` that `address` is at the machine with the MAC `holder` (RFC 5227, section 2.3).
+pub(super) fn announce(interface: &str, address: Ipv4Addr, holder: &str) -> io::Result<()> {
+    let holder = hosts::Mac::parse(holder).map_err(io::Error::other)?;
+    Link::open(interface)?.request(holder.octets(), address, address)
+}
+
+/// A packet socket for ARP at one interface.
+struct Link {
+    socket: UdpSocket,
+    mac: [u8; 6],
+    /// The MACs of all interfaces.
+    all_macs: Vec<[u8; 6]>,
+}
+
+impl Link {
+    #[cfg(target_os = "linux")]
+    fn open(interface: &str) -> io::Result<Self> {
         use rustix::net::{AddressFamily, SocketFlags, SocketType, eth, socket_with};
         use std::os::fd::AsRawFd as _;
         let links = nix::ifaddrs::getifaddrs()?
@@ -32,33 +71,25 @@ impl Probe {
             Some(eth::ARP),
         )?;
         nix::sys::socket::bind(socket.as_raw_fd(), link)?;
-        let (socket, mac) = (UdpSocket::from(socket), link.addr().unwrap_or_default());
-        // The type ARP, and a request for Ethernet and IPv4 (RFC 826).
-        let request = b"\x08\x06\0\x01\x08\0\x06\x04\0\x01";
-        let ip = address.octets();
-        socket.send(&[&[0xff; 6][..], &mac, request, &mac, &[0; 10], &ip].concat())?;
         Ok(Self {
-            socket,
-            address,
-            own: links.iter().filter_map(|(_, it)| it.addr()).collect(),
+            socket: socket.into(),
+            mac: link.addr().unwrap_or_default(),
+            all_macs: links.iter().filter_map(|(_, link)| link.addr()).collect(),
         })
     }
 
     #[cfg(not(target_os = "linux"))]
-    pub(super) fn send(_: &str, _: Ipv4Addr) -> io::Result<Self> {
+    fn open(_: &str) -> io::Result<Self> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// The MAC of another device that has used the address since then.
-    pub(super) fn owner(self) -> Option<String> {
-        let mut frame = [0; 42];
-        let frames =
-            (0..FRAMES_MAX).map_while(|_| self.socket.recv(&mut frame).ok().map(|_| frame));
-        let mut senders = frames
-            .filter(|it| it[28..32] == self.address.octets())
-            .filter_map(|it| it[22..].first_chunk::<6>().copied());
-        let mac = senders.find(|it| !self.own.contains(it))?;
-        Some(mac.map(|byte| format!("{byte:02x}")).join(":"))
+    /// Asks all devices for `target`, in the name of the sender with this MAC and address.
+    fn request(&self, mac: [u8; 6], sender: Ipv4Addr, target: Ipv4Addr) -> io::Result<()> {
+        // The type ARP, and a request for Ethernet and IPv4 (RFC 826).
+        let request = b"\x08\x06\0\x01\x08\0\x06\x04\0\x01";
+        let head = [&[0xff; 6][..], &self.mac, request].concat();
+        let body = [&mac[..], &sender.octets(), &[0; 6], &target.octets()].concat();
+        self.socket.send(&[head, body].concat()).map(drop)
     }
 }
 

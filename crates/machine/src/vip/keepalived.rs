@@ -2,7 +2,7 @@
 
 use super::process::{CONFIGURATION, Keepalived, failed, runtime_file};
 use super::rounds::{Rounds, every, rank_file};
-use super::{counters, read, watchdog};
+use super::{counters, read, users_keepalived, watchdog};
 use crate::User;
 use crate::system::{self, apt};
 use client::client_files::unusable;
@@ -188,8 +188,8 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
         // With this length, the command matches no permanent address.
         let address = format!("{ip}/{}", if ip.is_ipv4() { 32 } else { 128 });
         let removed = system::run(&["ip", "address", "del", &address, "dev", interface]);
-        // A keepalived that is ending may have been faster.
-        if removed.is_err() && Interfaces::list().have(ip) {
+        // A keepalived that is ending may have been faster. That of the user may have the address with another length.
+        if removed.is_err() && Interfaces::list().have(ip) && !users_keepalived::has_returned(ip) {
             return removed;
         }
     }

@@ -1,6 +1,7 @@
 //! Keeps the last machine of a virtual address from giving it up unnoticed.
 
 use super::lease_wait::{Dhcp, LeaseWait};
+use super::users_keepalived::{has_returned, return_command};
 use super::{Settings, is_own_node, state_on};
 use crate::{User, system::Service};
 use client::client_files::unusable;
@@ -47,13 +48,29 @@ pub(super) async fn refuse_in_use(settings: &Settings, vip: &Vip) -> Result<Leav
         LeaseWait::of(settings, vip.address).check(vip, &dhcp, SystemClock.now())
     {
         failure.message = format!("{no_successor}; {}", failure.message);
-        return Err(failure);
+        return Err(with_way_back(failure, vip.address));
     }
     Ok(None)
 }
 
+/// Adds the step that lets the last machine give `address` back to the user's keepalived.
+fn with_way_back(failure: Failure, address: Ipv4Addr) -> Failure {
+    let Some(command) = return_command(address) else {
+        return failure;
+    };
+    let back = format!("to go back to your keepalived, run `{command}`, and this command again");
+    let hint = match &failure.hint {
+        Some(other) => format!("{back}. Otherwise: {other}"),
+        None => back,
+    };
+    failure.hint(hint)
+}
+
 /// Warns unless another machine can take `address`: a change of the DHCP settings does not reach running leases.
 pub(super) async fn warn_of_leases(settings: &Settings, address: Ipv4Addr, user: &impl User) {
+    if has_returned(address.into()) {
+        return;
+    }
     if !matches!(after_leaving(settings, address).await, Some(Evidence::Seen)) {
         user.warn(&format!(
             "no other node is known to take {address}, and devices that got it by DHCP keep asking it until they renew their \
@@ -70,16 +87,18 @@ pub(crate) fn holds_one(directory: &Path) -> Result<bool, Failure> {
 /// Fails unless other machines can take `addresses`. The first reports may be older than the command, so the nodes are asked
 /// again, after this one has reported that it leaves. Of two machines that leave at once, at least one so sees the other.
 async fn begin_leaving(settings: &Settings, addresses: &[Ipv4Addr]) -> Result<Leaving, Failure> {
+    let mut addresses = addresses.to_vec();
+    addresses.retain(|address| !has_returned((*address).into()));
     if addresses.is_empty() {
         return Ok(None);
     }
-    for &address in addresses {
+    for &address in &addresses {
         check_successor(settings, address).await?;
     }
     let lock = File::open(&settings.path).and_then(|it| it.lock_shared().map(|()| it));
     let lock = lock.map_err(|cause| unusable(&settings.path, &cause))?;
     sleep(REPORT_TIME).await;
-    for &address in addresses {
+    for address in addresses {
         if !until_none(settings, address, is_relied_on).await {
             let message = format!(
                 "the node of this machine does not report that it gives up {address}, and nothing was changed"
@@ -115,7 +134,8 @@ async fn check_successor(settings: &Settings, address: Ipv4Addr) -> Result<(), F
         "to end the virtual IP, first run `{}`, which checks that DHCP leases no longer name it",
         settings.removal(address)
     );
-    Err(Failure::of(reasons::LAST_ADDRESS, message).hint(hint))
+    let failure = Failure::of(reasons::LAST_ADDRESS, message).hint(hint);
+    Err(with_way_back(failure, address))
 }
 
 /// `None` if no node answers.

@@ -67,7 +67,7 @@ impl<'a> Rounds<'a> {
         }
         let address = |vip| Address {
             vip,
-            ranking: Ranking::new(vip).into(),
+            ranking: Ranking::new(vip, Instant::now()).into(),
             counters: RefCell::default(),
             priority: Cell::default(),
             found: RefCell::default(),
@@ -159,6 +159,7 @@ impl<'a> Rounds<'a> {
             let has_link = lan.is_some_and(|(name, _)| interfaces.is_up(name));
             if !has_link {
                 counters.borrow_mut().note_no_link();
+                ranking.borrow_mut().note_no_link(Instant::now());
             }
             // Without a link or ARP, a miss says nothing about the holder.
             let held_before = interfaces.have(vip.address.into());
@@ -376,13 +377,13 @@ impl<'a> Rounds<'a> {
                 self.last_loading.set(Some(Instant::now()));
             }
             let health = health_of(answer.as_ref(), &files);
-            for it in &self.all {
-                it.ranking.borrow_mut().note_node(Instant::now(), health);
-                if answer
-                    .iter()
-                    .any(|answer| answer.needless_claims.contains(&it.vip.address))
-                {
-                    it.ranking.borrow_mut().end_needless_claim(Instant::now());
+            for Address { vip, ranking, .. } in &self.all {
+                let mut ranking = ranking.borrow_mut();
+                ranking.note_node(Instant::now(), health);
+                let Some(answer) = &answer else { continue };
+                ranking.note_preference(answer.preferred.contains(&vip.address));
+                if answer.needless_claims.contains(&vip.address) {
+                    ranking.end_needless_claim(Instant::now());
                 }
             }
             let is_replaced = self.all.iter().all(|it| it.ranking.borrow().is_replaced());

@@ -115,6 +115,7 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
                     for (report, vip) in now.iter_mut().zip(all) {
                         let witness = witnesses.entry(vip.address).or_default();
                         witness.complete(report, vip.pihole, own, &nodes);
+                        report.is_preferred &= !vip.no_prefer;
                         if is_leaving && matches!(report.state(), State::Holds | State::Standby) {
                             set_obstacle(report, Some(&Obstacle::Leaving));
                         }
@@ -154,6 +155,7 @@ fn lasting(report: &VirtualAddress) -> VirtualAddress {
         fails_upstream_alone: false,
         depends_on_dhcp: false,
         was_silent_as_holder: false,
+        is_preferred: false,
         earlier_holder: String::new(),
         ..report.clone()
     }

@@ -31,7 +31,7 @@ pub(crate) enum Change {
         /// Succeed without a change if it exists with these values
         #[arg(long)]
         if_not_exists: bool,
-        /// Add a second address to one network without a question
+        /// Add a second address to one network, or replace your keepalived, without a question
         #[arg(long, short)]
         yes: bool,
         #[command(flatten)]
@@ -109,8 +109,9 @@ its resolver answers, its upstream server works, and its names are right and cur
 tests the address first, and changes no DHCP server. It installs a missing keepalived with apt,
 and gives dnsmasq fixed upstream servers if DHCP sets them.
 
-A new address gets --prefer on the machine whose resolver was in use before: it blocks ads,
-serves DHCP or has entries. A later run changes that only with --prefer or --no-prefer.
+Unless a machine has --prefer, the address prefers the resolver that was in use before: the
+oldest one that blocks ads, else that serves DHCP, else that has entries. A later run keeps
+--prefer and --no-prefer. If your own keepalived has the address, the command offers to replace it.
 
 Examples:
   router-hosts vip add 192.168.1.53

@@ -28,7 +28,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
             place,
         } => {
             log(global);
-            let mut new = Add {
+            let new = Add {
                 address,
                 prefer: (prefer || no_prefer).then_some(prefer),
                 ipv6,
@@ -40,7 +40,6 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                 if if_not_exists && let Some(found) = vip::existing(&all, &new)? {
                     return output.report(&found);
                 }
-                new.prefer_by_default(&all)?;
                 let progress = || output.waiting("testing the address");
                 let added = vip::add(all, &new, &Terminal(&output), progress)?;
                 output.report(&added)

@@ -224,7 +224,8 @@ impl Blocked {
             ),
             Obstacle::Shared { .. } => {
                 format!(
-                    "give that device another address, and keep {address} out of the range of the DHCP server"
+                    "if it runs your own keepalived, set up router-hosts there, which replaces that; otherwise give that device \
+                     another address, and keep {address} out of the range of the DHCP server"
                 )
             }
             Obstacle::Misrouted { .. } => {

@@ -8,7 +8,7 @@ use http_body_util::Full;
 use hyper::header::{ALLOW, CONTENT_TYPE, HOST, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
-use proto::metadata::{NEEDLESS_CLAIMS, RESOLVER_LOADING};
+use proto::metadata::{NEEDLESS_CLAIMS, PREFERRED, RESOLVER_LOADING};
 
 pub(super) type Answer = Response<Full<Bytes>>;
 
@@ -46,7 +46,8 @@ pub(super) async fn answer(node: &Node, head: Parts) -> Answer {
     }
 }
 
-/// The checks of the names. Headers tell `vip run` that a pause of the resolver is no failure now, and which claims to end.
+/// The checks of the names. Headers tell `vip run` that a pause of the resolver is no failure now, which claims to end,
+/// and which addresses prefer this machine.
 async fn health(node: &Node, query: &Query) -> Answer {
     let mut answer = checked(query, checks::names(node, query).await);
     let cluster = &node.sources.cluster;
@@ -57,13 +58,24 @@ async fn health(node: &Node, query: &Query) -> Answer {
         let value = HeaderValue::from_static("true");
         answer.headers_mut().insert(RESOLVER_LOADING, value);
     }
-    let claims = needless_claims(node);
-    if !claims.is_empty()
-        && let Ok(value) = HeaderValue::from_str(&claims.join(","))
-    {
-        answer.headers_mut().insert(NEEDLESS_CLAIMS, value);
+    for (name, addresses) in [
+        (NEEDLESS_CLAIMS, needless_claims(node)),
+        (PREFERRED, preferred(node)),
+    ] {
+        if !addresses.is_empty()
+            && let Ok(value) = HeaderValue::from_str(&addresses.join(","))
+        {
+            answer.headers_mut().insert(name, value);
+        }
     }
     answer
+}
+
+/// The addresses that prefer this machine.
+fn preferred(node: &Node) -> Vec<String> {
+    let reports = node.sources.cluster.board.vips.borrow();
+    let preferring = reports.iter().flatten().filter(|(own, _)| own.is_preferred);
+    preferring.map(|(own, _)| own.address.clone()).collect()
 }
 
 /// The addresses that this machine has claimed from a holder whose resolver was silent. That holder's rank shows such a fault.

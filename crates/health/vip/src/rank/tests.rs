@@ -51,6 +51,27 @@ impl Lan {
         &mut self.machines[machine].1
     }
 
+    /// Starts the service of a machine again, whose node has this fault.
+    fn boot(&mut self, machine: usize, node: u8) {
+        let settings = "[[vip]]\naddress = '10.0.0.53'\ninterface = 'eth0'\nrouter_id = 53";
+        let vip = crate::parse(settings).unwrap().remove(0);
+        let faults = Faults {
+            node,
+            ..Faults::default()
+        };
+        self.machines[machine] = (Ranking::new(&vip, self.now), faults);
+    }
+
+    /// Two machines, of which the holder has lost its upstream server, while the resolver of the other one is silent.
+    fn without_gateway() -> Self {
+        let mut lan = Self::of(&[false, false]);
+        lan.faults(0).upstream = true;
+        lan.faults(1).resolver = true;
+        lan.run(60);
+        assert_eq!((lan.holder, lan.rank(0)), (0, 156));
+        lan
+    }
+
     fn rank(&self, machine: usize) -> u8 {
         self.machines[machine].0.observation(self.now).rank
     }
@@ -104,8 +125,12 @@ impl Lan {
                 self.upstream_queries += 1;
             }
         }
-        // Of equal ranks, the holder's wins, and then the highest address.
-        let best = (0..self.machines.len()).max_by_key(|n| (self.rank(*n), *n == old));
+        // The model has no bonuses. Of equal ranks, the holder's wins, and then the highest address.
+        let strength = |n: usize| match &self.machines[n].0 {
+            ranking if ranking.is_waiting(now) => ranking.priority(now),
+            _ => self.rank(n),
+        };
+        let best = (0..self.machines.len()).max_by_key(|n| (strength(*n), *n == old));
         self.holder = best.unwrap();
         self.holder != old
     }
@@ -229,6 +254,80 @@ fn a_preference_counts_after_the_names_were_current_once() {
         lan.rank(0)
     });
     assert_eq!(ranks, [164, 212, 224, 216]);
+}
+
+#[test]
+fn a_returning_gateway_takes_the_address_only_after_it_has_caught_up() {
+    let mut lan = Lan::without_gateway();
+    lan.boot(1, 3);
+    for node in [3, 2, 1] {
+        lan.faults(1).node = node;
+        assert_eq!(lan.run(15), [0; 0], "{node}");
+        assert!(lan.rank(1) > lan.rank(0));
+    }
+    lan.faults(1).node = 0;
+    assert_eq!(lan.run(15), [1]);
+}
+
+#[test]
+fn a_machine_waits_after_a_lost_link_and_after_the_start_of_its_node() {
+    let mut lan = Lan::without_gateway();
+    (lan.faults(1).resolver, lan.faults(1).node) = (false, 1);
+    lan.machines[1].0.note_no_link(lan.now);
+    assert_eq!(lan.run(50), [0; 0]);
+
+    let mut lan = Lan::of(&[false, false]);
+    (lan.faults(0).node, lan.faults(1).node) = (2, 3);
+    lan.run(100);
+    lan.faults(1).node = 1;
+    assert_eq!(lan.run(50), [0; 0]);
+    assert!(lan.rank(1) > lan.rank(0));
+}
+
+#[test]
+fn a_machine_that_cannot_catch_up_replaces_a_holder_without_internet_names_after_a_minute() {
+    let mut lan = Lan::without_gateway();
+    lan.boot(1, 3);
+    assert_eq!(lan.run(100), [60]);
+
+    let mut lan = Lan::without_gateway();
+    lan.boot(1, 3);
+    for node in [1, 3].repeat(20) {
+        lan.faults(1).node = node;
+        lan.run(2);
+    }
+    assert_eq!(lan.holder, 1, "a node that keeps crashing");
+}
+
+#[test]
+fn a_waiting_machine_replaces_a_silent_a_deaf_and_a_removed_holder() {
+    let faults: [(fn(&mut Faults), usize); 3] = [
+        (|holder| holder.resolver = true, 1),
+        (|holder| holder.firewall = true, 5),
+        (|holder| holder.is_removed = true, 1),
+    ];
+    for (fault, seconds) in faults {
+        let mut lan = Lan::of(&[false, false]);
+        lan.boot(1, 3);
+        lan.run(5);
+        fault(lan.faults(0));
+        assert_eq!(lan.run(20), [seconds]);
+    }
+}
+
+#[test]
+fn the_choice_of_the_node_counts_as_a_preference_and_its_end_keeps_a_claim() {
+    let mut lan = Lan::of(&[false, false]);
+    lan.machines[1].0.note_preference(true);
+    assert_eq!((lan.run(5), lan.rank(1)), (vec![1], 224));
+
+    let mut lan = Lan::of(&[true, false]);
+    lan.faults(0).firewall = true;
+    lan.run(10);
+    for is_chosen in [true, false] {
+        lan.machines[1].0.note_preference(is_chosen);
+        assert_eq!((lan.run(10), lan.rank(1)), (vec![], CLAIMED));
+    }
 }
 
 #[test]

@@ -278,7 +278,7 @@ impl Peer {
                 .collect(),
             rules: DomainRules::parse(&settings.domain_rules),
             own_names: check.unmigrated_names.clone(),
-            is_preferred: node.vips.iter().any(|vip| vip.prefer),
+            is_preferred: node.vips.iter().any(|vip| vip.prefer || vip.is_preferred),
             is_unread: settings.is_unread,
         })
     }

@@ -135,10 +135,6 @@ impl Remembered {
         let addresses = addresses.filter(|vip| serves_dns && (!is_shared || is_near(vip.address)));
         // `--vip` has answered the question about its address.
         let addresses = addresses.filter(|vip| !is_shared || setup.vip != Some(vip.address));
-        let addresses = addresses.map(|it| MachineAddress {
-            prefer: it.prefer && !is_shared,
-            ..*it
-        });
         // The upstream servers of a machine at another site would make this one depend on that site.
         let has_moved = row.site.is_some() && setup.site.is_some() && row.site != setup.site;
         let upstream: &[IpAddr] = if has_moved { &[] } else { &row.upstream };
@@ -148,7 +144,7 @@ impl Remembered {
             site: row.site.clone().filter(|_| setup.site.is_none()),
             connects: row.checks_resolver && !self.is_for_access_point,
             follows: false,
-            addresses: addresses.collect(),
+            addresses: addresses.copied().collect(),
             upstream: upstream.to_vec(),
             backup: self.backup.clone(),
         }
@@ -262,11 +258,7 @@ mod tests {
             ..Remembered::default()
         };
         match remembered.offers("new", setup, |ip| ip.octets()[2] == 1) {
-            Ok(offers) => {
-                let prefers = |it: &Offer| it.addresses.iter().any(|it| it.prefer);
-                assert!(!offers.iter().any(|it| it.is_shared && prefers(it)));
-                Vec::from_iter(offers.into_iter().map(|it| it.from)).join(" ")
-            }
+            Ok(offers) => Vec::from_iter(offers.into_iter().map(|offer| offer.from)).join(" "),
             Err(failure) => failure.reason.to_string(),
         }
     }
