@@ -72,7 +72,11 @@ impl Model {
     }
 
     pub(crate) fn has_upstream(&self, place: Place) -> bool {
-        !self.has(Internet) && !self.has(Upstream(place))
+        !self.has(Internet) && !self.has(Upstream(place)) && !self.lacks_gateway()
+    }
+
+    pub(crate) fn lacks_gateway(&self) -> bool {
+        self.is_altered(0, Alteration::Gateway) && !self.is_on(0)
     }
 
     /// Whether the box can serve the devices of this network.
@@ -104,14 +108,19 @@ impl Model {
     }
 
     /// The answers that the device may get for its name during a step from `before` to this model: none is older than
-    /// that of a box that may hold the address. While ranks change, that is each member; a removed box only without them.
+    /// that of a box that may hold the address. While ranks change, that is each member in the network; a removed box only
+    /// without them. So a box that returns, and can catch up, gives no answer from before.
     pub(crate) fn fresh_answers(&self, before: &Self, ranks_change: bool) -> &[String] {
         let mut known = BTreeSet::new();
         for model in [before, self] {
             let holders = match model.best_boxes(1) {
                 best if best.is_empty() => model.shape.places().collect(),
                 best if !ranks_change && model.trouble.is_none() => best,
-                _ => model.members().collect(),
+                _ => {
+                    let is_there =
+                        |&place: &Place| model.is_on(place) && !model.has_plain(Link(place));
+                    model.members().filter(is_there).collect()
+                }
             };
             known.extend(
                 holders
@@ -131,7 +140,9 @@ impl Model {
             _ if before.members().any(|it| before.has(Firewall(it))) => return None,
             _ if [before, self].iter().any(|it| it.has_bad_link()) => return None,
             Step::Restore | Step::Reset => return None,
-            Step::Alter(what, _) if what != Alteration::Listen => return None,
+            Step::Alter(what, _) if ![Alteration::Listen, Alteration::Gateway].contains(&what) => {
+                return None;
+            }
             Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _) => (6000, None),
             Step::Begin(Power(_) | Link(_) | Cable(_)) => (1000, None),
             Step::Reboot(it) | Step::Replace(it) => (1000, Some(it)),
@@ -281,7 +292,7 @@ impl Model {
         self.desk().is_none()
             || match &*alarm.kind {
                 "THIRD_VOTE" => missing.next().is_some(),
-                "VIP" => missing.next().is_some() || self.has(Internet),
+                "VIP" => missing.next().is_some() || self.has(Internet) || self.lacks_gateway(),
                 "ADDRESS_DOWN" | "NAME_MOVED" | "NAME_DOWN" => {
                     let is_unjudged = self.has(Site) || self.majority.len() < 3;
                     self.shape == Shape::Sites && is_unjudged

@@ -11,7 +11,7 @@ use super::model::{Group, Model};
 use super::network::{self, INTERNET, Phone, firewall, shell};
 use super::routers::Router;
 use super::steps::Fault::{self, *};
-use super::steps::{Place, Setup, Shape};
+use super::steps::{Alteration, Place, Setup, Shape};
 use super::trouble::Trouble;
 
 pub(crate) struct House {
@@ -108,12 +108,19 @@ impl House {
             Web(it) => Some(format!("ip daddr {} drop", model.shape.web_address(it))),
             _ => None,
         });
+        let without_gateway = model
+            .lacks_gateway()
+            .then(|| format!("ip daddr {INTERNET} th dport 53 drop"));
+        let rules = rules.chain(without_gateway);
         let arriving: Vec<_> = rules.chain(self.drops(&[Tunnel]).concat()).collect();
         shell(&firewall("faults", &arriving, &[]));
         for place in places.filter(|&it| model.is_on(it)) {
             self.wire_box(place)?;
         }
         for place in booted {
+            if self.model.is_altered(place, Alteration::Gateway) {
+                self.on(place).run(EARLY_BOOT)?;
+            }
             self.on(place).run("systemctl boot")?;
         }
         Ok(())
@@ -242,6 +249,11 @@ fn package(script: &str, action: &str) -> String {
     let withdraw = include_str!("../../../dist/withdraw.sh");
     format!("set -- {action}\n{withdraw}{script}").replace("/usr/bin/router-hosts", "router-hosts")
 }
+
+/// What a gateway starts before its node.
+const EARLY_BOOT: &str = "for unit in dnsmasq router-hosts-vip; do
+    [ ! -e /var/lib/enabled/$unit ] || [ -e /var/lib/broken/$unit ] || systemctl start $unit
+    done; sleep 5";
 
 /// Without the package, these units do not start.
 const PACKAGE_UNITS: &str = "/var/lib/broken/router-hosts /var/lib/broken/router-hosts-root /var/lib/broken/router-hosts-vip";

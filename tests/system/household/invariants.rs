@@ -168,6 +168,9 @@ impl House {
         }
         let ranks_change = step.may_move_address() || Instant::now() < self.upstream_noticed;
         self.model.apply(step);
+        if self.model.lacks_gateway() != before.model.lacks_gateway() {
+            self.upstream_noticed = Instant::now() + UPSTREAM_TIME;
+        }
         if let Step::Trouble(fault, _) = step {
             self.count_falls(fault);
         }

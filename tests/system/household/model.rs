@@ -258,6 +258,10 @@ impl Model {
             Snapshot => changes,
             Rollback => changes && self.data.snapshot.is_some(),
             Night | Wait => true,
+            Alter(Alteration::Gateway, place) => {
+                let has_one_lan = matches!(self.shape, Shape::Pair | Shape::Trio | Shape::Duo);
+                has_one_lan && place == 0 && self.faults.is_empty()
+            }
             Alter(_, it) => is_there(it) && self.faults.is_empty(),
             Renew => self.shape == Shape::Dhcp && self.faults.is_empty(),
             Reset => matches!(self.shape, Shape::Dhcp | Shape::Trio) && self.faults.is_empty(),

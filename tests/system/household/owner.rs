@@ -172,6 +172,7 @@ impl House {
                 self.trouble.take().unwrap().end()?;
                 self.wire()?;
             }
+            Alter(Alteration::Gateway, _) => {}
             Alter(what, it) => self.alter(what, it, before)?,
             Renew => {
                 for place in self.model.members() {

@@ -109,6 +109,8 @@ pub(crate) enum Alteration {
     Bridge,
     /// `listen` in the table `[health]`.
     Listen,
+    /// The box becomes the way to the Internet. Like a router, it starts its node some seconds after its resolver.
+    Gateway,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -269,7 +271,7 @@ impl Step {
             faults.extend([Power, Node, Resolver, Keepalived, Link].map(|it| it(place)));
             faults.extend([Port, Firewall, Upstream, Settings, Uninstalled].map(|it| it(place)));
             faults.extend([Cable(place), Removed(place)]);
-            all.extend([Address, Name, Bridge, Listen].map(|it| Alter(it, place)));
+            all.extend([Address, Name, Bridge, Listen, Gateway].map(|what| Alter(what, place)));
         }
         all.extend(HOSTS.map(Reserve));
         all.extend(following::steps());
