@@ -50,14 +50,15 @@ fn there_and_back(length: &str) {
 
     // The device asks the second machine when that gives the address up. No announcement of the first one corrects that.
     second.until(HAS_ADDRESS);
-    let mac = second.run("ip -br link show eth0 | awk '{ printf $3 }'");
-    first.run("nft 'table arp test { chain out { type filter hook output priority 0; arp operation request arp saddr ip 192.168.1.53 drop; }; }'");
+    let [first_mac, second_mac] =
+        [&first, &second].map(|machine| machine.run("ip -br link show eth0 | awk '{ printf $3 }'"));
     device.run(&format!(
-        "ip neigh replace 192.168.1.53 lladdr {mac} dev eth0 nud reachable"
+        "nft 'table arp test {{ chain input {{ type filter hook input priority 0; ether saddr {first_mac} arp saddr ip 192.168.1.53 drop; }}; }}'
+        ip neigh replace 192.168.1.53 lladdr {second_mac} dev eth0 nud reachable"
     ));
     let added = second.run(ADD);
     assert!(added.contains("stopped and disabled"), "{added}");
-    first.run("nft delete table arp test");
+    device.run("nft delete table arp test");
     let gap = gap_until(&device, 0);
     eprintln!("replacing keepalived on two machines: longest gap {gap:.2} s");
     assert!(gap < 2.0, "{gap}");
@@ -71,7 +72,8 @@ fn there_and_back(length: &str) {
     assert!(removed.contains(RETURN), "{removed}");
     first.fails("router-hosts vip remove 192.168.1.53", &[RETURN]);
     first.run("systemctl enable --now keepalived");
-    first.until("router-hosts vip remove 192.168.1.53");
+    first.until("test -s /run/own.pid");
+    first.run("router-hosts vip remove 192.168.1.53");
     first.until(HAS_ADDRESS);
     second.run("systemctl enable --now keepalived");
     let gap = gap_until(&device, 0);

@@ -87,8 +87,12 @@ pub(crate) fn holds_one(directory: &Path) -> Result<bool, Failure> {
 /// Fails unless other machines can take `addresses`. The first reports may be older than the command, so the nodes are asked
 /// again, after this one has reported that it leaves. Of two machines that leave at once, at least one so sees the other.
 async fn begin_leaving(settings: &Settings, addresses: &[Ipv4Addr]) -> Result<Leaving, Failure> {
-    let mut addresses = addresses.to_vec();
-    addresses.retain(|address| !has_returned((*address).into()));
+    let (returned, addresses): (Vec<Ipv4Addr>, Vec<Ipv4Addr>) = addresses
+        .iter()
+        .partition(|address| has_returned((**address).into()));
+    for address in returned {
+        until_added_again(address).await;
+    }
     if addresses.is_empty() {
         return Ok(None);
     }
@@ -108,6 +112,19 @@ async fn begin_leaving(settings: &Settings, addresses: &[Ipv4Addr]) -> Result<Le
         check_successor(settings, address).await?;
     }
     Ok(Some(lock))
+}
+
+/// Gives the user's keepalived, which may have just started, the time to add `address` beside that of the service. That shows
+/// only if it has another prefix length.
+async fn until_added_again(address: Ipv4Addr) {
+    let end = Instant::now() + ELECTION_TIME;
+    let count = || {
+        let interfaces = Interfaces::list();
+        interfaces.all().filter(|(ip, _)| *ip == address).count()
+    };
+    while count() < 2 && Instant::now() < end {
+        sleep(REPORT_TIME / 25).await;
+    }
 }
 
 /// Fails unless tests have shown that devices get answers at `address` without this machine.
@@ -221,6 +238,9 @@ const RESTART: &str = "restart the router-hosts service";
 
 /// A node looks at its addresses every 2 s.
 const REPORT_TIME: Duration = Duration::from_millis(2500);
+
+/// With its default interval, keepalived takes a free address within 4 s.
+const ELECTION_TIME: Duration = Duration::from_secs(5);
 
 /// How long a machine that has just started needs for its proof.
 const PROOF_TIME: Duration = Duration::from_secs(15);

@@ -255,11 +255,13 @@ fn read_with_includes(first: &Path) -> KeepalivedConf {
     let mut count = 0;
     while let Some(file) = unread.pop() {
         count += 1;
-        let Some(text) = read_limited(&file).ok().filter(|_| count <= FILES_MAX) else {
-            conf.other_job = Some(format!("include {}", file.display()));
-            break;
-        };
-        conf.read(&text);
+        match read_limited(&file) {
+            Ok(text) if count <= FILES_MAX => conf.read(&text),
+            _ => {
+                conf.other_job = Some(format!("include {}", file.display()));
+                break;
+            }
+        }
         for pattern in conf.includes.drain(..) {
             let pattern = file.with_file_name(pattern);
             match glob::glob(&pattern.to_string_lossy()) {

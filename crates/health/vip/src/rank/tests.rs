@@ -301,12 +301,12 @@ fn a_machine_that_cannot_catch_up_replaces_a_holder_without_internet_names_after
 
 #[test]
 fn a_waiting_machine_replaces_a_silent_a_deaf_and_a_removed_holder() {
-    let faults: [(fn(&mut Faults), usize); 3] = [
-        (|holder| holder.resolver = true, 1),
-        (|holder| holder.firewall = true, 5),
-        (|holder| holder.is_removed = true, 1),
+    let faults: [fn(&mut Faults); 3] = [
+        |holder| holder.resolver = true,
+        |holder| holder.firewall = true,
+        |holder| holder.is_removed = true,
     ];
-    for (fault, seconds) in faults {
+    for (fault, seconds) in faults.into_iter().zip([1, 5, 1]) {
         let mut lan = Lan::of(&[false, false]);
         lan.boot(1, 3);
         lan.run(5);
