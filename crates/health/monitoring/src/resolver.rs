@@ -76,6 +76,8 @@ pub struct ResolverState {
     pub follows_resolv_conf: bool,
     /// The domains that the resolver adds to short names.
     pub short_name_domains: Vec<String>,
+    /// The same as values of `domain`, with their networks.
+    pub short_name_options: Vec<String>,
     /// Whether that file names only this machine, or has lost its servers, and dnsmasq has no other.
     pub lacks_upstream: bool,
     /// The settings in which the resolvers of a site should agree; `None` if the machine is simulated.
@@ -149,6 +151,7 @@ impl ResolverState {
             lacks_upstream: false,
             site_settings: None,
             short_name_domains: Vec::new(),
+            short_name_options: Vec::new(),
             localised_names: BTreeMap::new(),
             unreadable: BTreeMap::new(),
             causes: BTreeMap::new(),
@@ -252,6 +255,7 @@ impl ResolverState {
             lacks_upstream: self.lacks_upstream,
             site_settings: self.site_settings.clone(),
             short_name_domains: self.short_name_domains.clone(),
+            short_name_options: self.short_name_options.clone(),
             localised_names: self.localised_names.clone().into_iter().collect(),
             unreadable_file: file.cloned().unwrap_or_default(),
         }

@@ -55,10 +55,13 @@ pub(super) fn domains(
 ) -> Vec<String> {
     let mut domains = Vec::new();
     for check in machines.iter().flat_map(|node| &node.resolver) {
-        // With several domains, the report does not say which one the address has.
-        if let [domain] = check.short_name_domains.as_slice() {
-            domains.push(domain.clone());
-        }
+        // Version 0.10.0 reports no networks, so only a single domain is known to be that of the address.
+        let options = match check.short_name_domains.as_slice() {
+            [_] if check.short_name_options.is_empty() => &check.short_name_domains,
+            _ => &check.short_name_options,
+        };
+        let short_names = ShortNames::of_options(options).unwrap_or_default();
+        domains.extend(short_names.domain(address).map(Hostname::to_string));
     }
     let reports = routers.iter().flat_map(|router| &router.report);
     for copy in reports.flat_map(|report| &report.copy) {

@@ -3,8 +3,9 @@
 //! The lines only explain. The answers decide whether something is wrong.
 
 use crate::compare::{Compared, Row};
+use crate::short_names::ShortNames;
 use crate::zone::is_within;
-use dnsmasq::{Directive, Key, Page, Settings, Switch, Value};
+use dnsmasq::{Directive, Key, Page, Settings, Value};
 use findings::faults::resolver::Difference;
 use hosts::{Address, Data, RecordType};
 use std::net::IpAddr;
@@ -54,16 +55,8 @@ pub fn lines_of_dnsmasq(settings: &Settings) -> Vec<OwnLine> {
     lines
 }
 
-/// The domain that dnsmasq adds to the short names of hosts files.
-pub fn expansion(settings: &Settings) -> Option<&str> {
-    if !settings.is_on(Switch::ExpandHosts) {
-        return None;
-    }
-    settings.domains().last()
-}
-
-/// The names in a line of a hosts file, unless it blocks them. A name without a dot is also one in `domain`.
-pub fn of_hosts_line(text: &str, domain: Option<&str>) -> Vec<(String, Claim)> {
+/// The names in a line of a hosts file, unless it blocks them. A name without a dot is also one in the domain of its address.
+pub fn of_hosts_line(text: &str, short_names: &ShortNames) -> Vec<(String, Claim)> {
     let mut words = text.split('#').take(1).flat_map(str::split_whitespace);
     let address = words.next().and_then(|word| word.parse::<IpAddr>().ok());
     let Some(address) = address.filter(|address| !address.is_unspecified()) else {
@@ -71,6 +64,7 @@ pub fn of_hosts_line(text: &str, domain: Option<&str>) -> Vec<(String, Claim)> {
     };
 
     let claim = Claim::Address(address);
+    let domain = short_names.domain(Address::new(address));
     let mut claims = Vec::new();
     for name in words {
         if let Some(domain) = domain
@@ -238,6 +232,19 @@ mod tests {
                 .map(|(name, claim)| (name.as_str(), *claim))
                 .collect();
             assert_eq!(found, expected, "{line}");
+        }
+    }
+
+    #[test]
+    fn a_short_name_gets_the_domain_of_its_network_in_either_order_of_the_options() {
+        for options in [
+            "expand-hosts\ndomain=lan\ndomain=iot.lan,10.2.0.0/24",
+            "expand-hosts\ndomain=iot.lan,10.2.0.0/24\ndomain=lan",
+        ] {
+            let short_names = ShortNames::of(&Settings::of_file(options));
+            let full_name = |line| of_hosts_line(line, &short_names).remove(0).0;
+            assert_eq!(full_name("10.1.0.8 nas"), "nas.lan");
+            assert_eq!(full_name("10.2.0.7 cam"), "cam.iot.lan");
         }
     }
 

@@ -3,7 +3,7 @@
 //!
 //! A completed name has the hosts of the short name, beside its own rows. No wildcard covers it, and no lease gets it.
 
-use dnsmasq::{Domain, Scope, Settings, Switch};
+use dnsmasq::{Domain, DomainMap, Scope, Settings, Switch};
 use hosts::limits::CNAMES_MAX;
 use hosts::{Address, Host, Hostname, Lookup, Names, Projection, RecordType};
 use std::collections::BTreeSet;
@@ -12,8 +12,9 @@ use std::sync::Arc;
 /// The domains with which a resolver completes short names. The default completes none.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ShortNames {
-    /// The first rule that has an address applies.
+    /// The options that count, the strongest first.
     rules: Vec<(Hostname, Scope)>,
+    by_address: DomainMap<Hostname>,
 }
 
 type Rows<'a> = Vec<&'a Arc<Host>>;
@@ -70,27 +71,27 @@ impl ShortNames {
         domains.map(move |domain| format!("{name}.{domain}"))
     }
 
-    pub(crate) fn of_domains(settings: &Settings) -> Self {
+    /// The domains of its leases, which get them also without `expand-hosts`.
+    pub fn of_domains(settings: &Settings) -> Self {
         Self::of_rules(settings.scoped_domains().filter_map(rule).collect())
     }
 
     fn of_rules(mut rules: Vec<(Hostname, Scope)>) -> Self {
-        // A later option wins, and one with addresses wins over one without.
+        let mut by_address = DomainMap::default();
+        for (domain, scope) in &rules {
+            by_address.add(domain.clone(), *scope);
+        }
+
         rules.reverse();
         let general = rules.iter().find(|it| it.1 == Scope::All).cloned();
         rules.retain(|it| it.1 != Scope::All);
         rules.extend(general);
-        Self { rules }
+        Self { rules, by_address }
     }
 
     /// The domain of the short names of an address.
     pub fn domain(&self, address: Address) -> Option<&Hostname> {
-        let found = self.rules.iter().find(|(_, scope)| match *scope {
-            Scope::All => true,
-            Scope::Interface => false,
-            Scope::Range(first, last) => (first..=last).contains(&address),
-        });
-        found.map(|(domain, _)| domain)
+        self.by_address.of(address)
     }
 
     /// The domains of all addresses.

@@ -16,6 +16,7 @@
 mod dhcp;
 mod directive;
 mod domain;
+mod domain_map;
 pub mod fallback;
 pub mod files;
 mod host_entry;
@@ -28,7 +29,8 @@ mod settings;
 
 pub use dhcp::{AddressOption, Range, Word, is_address, is_lease_time, may_defeat_reservations};
 pub use directive::{Directive, Place, Value};
-pub use domain::{Domain, DomainRule, Scope, Target};
+pub use domain::{Domain, DomainRule, Scope, Target, plain_server};
+pub use domain_map::DomainMap;
 pub use host_entry::{HostEntry, MacPattern};
 pub use key::{Key, PathOption, RecordOption, Switch};
 pub use line::Line;

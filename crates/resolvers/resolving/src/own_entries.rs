@@ -9,9 +9,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use diagnosis::dns::UNMIGRATED_NAMES_MAX;
-use dns::View;
 use dns::compare::Compared;
-use dns::own_lines::{Claim, OwnLine, expansion, lines_of_dnsmasq, of_hosts_line};
+use dns::own_lines::{Claim, OwnLine, lines_of_dnsmasq, of_hosts_line};
+use dns::{ShortNames, View};
 use dnsmasq::fallback::address_of;
 use dnsmasq::{Directive, HostEntry, Key, Settings, Target, Value};
 use entries::{Syntax, unread_sources};
@@ -64,11 +64,11 @@ impl OwnEntries {
 
         // OpenWrt generates a line of a hosts file for a static lease.
         let leased = leased_names(lists);
-        let domain = expansion(&options);
+        let short_names = ShortNames::of(&options);
         for list in lists.iter().filter(|list| list.syntax == Syntax::Hosts) {
             let location = Arc::new(list.location.clone());
             for (number, text) in (1..).zip(list.text.lines()) {
-                for (name, claim) in of_hosts_line(text, domain) {
+                for (name, claim) in of_hosts_line(text, &short_names) {
                     let is_lease = matches!(claim, Claim::Address(address)
                         if leased.contains(&(address, first_label(&name).to_owned())));
                     let line = if is_lease {

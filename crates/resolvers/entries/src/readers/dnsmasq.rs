@@ -147,8 +147,8 @@ where
         addressed: BTreeSet::new(),
         last_entries: LastEntries::of(named(Key::DhcpHost)),
     };
-    if let Some(domain) = &reader.domains.default {
-        reader.records.domain = Some(domain.clone());
+    if let Some(domain) = reader.domains.general() {
+        reader.records.domain = Some(domain.to_owned());
     }
     reader.each(named(Key::HostRecord), Reader::host_record);
     reader.each(named(Key::DhcpHost), Reader::dhcp_host);
@@ -430,7 +430,7 @@ impl Reader {
             // These are read in other passes.
             Key::Address | Key::Cname | Key::DhcpHost | Key::HostRecord => return,
             Key::Record(option) => {
-                let domain = self.domains.default.as_deref();
+                let domain = self.domains.general();
                 return dns::add(&mut self.records, option, setting, domain);
             }
             Key::OtherRecords => WhyLeftOut::OtherRecord,
@@ -497,7 +497,7 @@ impl Reader {
             return;
         };
         for name in aliases {
-            let full = completed(name, self.domains.default.as_deref());
+            let full = completed(name, self.domains.general());
             if !self.defines(&full) {
                 self.records.alias(setting.line, &full, target);
             }

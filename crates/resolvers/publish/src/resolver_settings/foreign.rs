@@ -2,7 +2,8 @@
 
 use super::{Marks, ResolverSettings, included_files, mark};
 use crate::{RealFiles, current_file};
-use dns::own_lines::{OwnLine, Place, expansion, of_hosts_line};
+use dns::ShortNames;
+use dns::own_lines::{OwnLine, Place, of_hosts_line};
 
 use hosts_formats::{block, render};
 use std::path::{Path, PathBuf};
@@ -44,7 +45,7 @@ impl Entries {
         let found = self.sources.0.clone().unwrap_or_default();
         self.all
             .extend(found.own_lines.iter().take(ENTRIES_MAX).cloned());
-        let domain = expansion(&found.settings);
+        let short_names = ShortNames::of(&found.settings);
         for (file, mark) in self.sources.1.clone() {
             // The publisher reports an own file that cannot be read, and a directory has no lines.
             let read = mark
@@ -67,17 +68,17 @@ impl Entries {
             for (first, part) in parts {
                 for (line, text) in (first..).zip(String::from_utf8_lossy(part).lines()) {
                     let file = Arc::clone(&file);
-                    self.add(&Place { file, line }, text, domain);
+                    self.add(&Place { file, line }, text, &short_names);
                 }
             }
         }
         true
     }
 
-    /// Adds the names in a line of a hosts file. A name without a dot is also one in `domain`.
-    fn add(&mut self, place: &Place, text: &str, domain: Option<&str>) {
+    /// Adds the names in a line of a hosts file.
+    fn add(&mut self, place: &Place, text: &str, short_names: &ShortNames) {
         let room = ENTRIES_MAX - self.all.len();
-        for (name, claim) in of_hosts_line(text, domain).into_iter().take(room) {
+        for (name, claim) in of_hosts_line(text, short_names).into_iter().take(room) {
             let place = place.clone();
             self.all.push(OwnLine { place, name, claim });
         }

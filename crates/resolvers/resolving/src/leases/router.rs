@@ -8,12 +8,12 @@ use super::{Leases, Shown};
 use crate::copy::reply::Reply;
 use dns::ShortNames;
 use hosts::trust::{Router, RouterKind};
-use hosts::{Hostname, Projection, ResolverEntries, Revision, Timestamp};
+use hosts::{Address, Hostname, Projection, ResolverEntries, Revision, Timestamp};
 use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
 use proto::cluster::LeaseLimits;
 use raft_store::blocking::run_blocking;
 use std::future::pending;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::task::JoinError;
@@ -29,8 +29,8 @@ pub(crate) struct RouterLeases {
     table: Table,
     /// How many milliseconds the router's clock is ahead. The ends in its file are on that clock.
     lead: i64,
-    /// Whether its dnsmasq answers its leases in the domain of `settings`.
-    names_leases: bool,
+    /// The `domain` options of its dnsmasq, if that answers leases in the domain of `settings`.
+    domains: Option<dnsmasq::Settings>,
     /// `None` without its complete settings.
     facts: Option<DnsmasqFacts>,
     /// Its lease file in the last reply, and whether the table has that.
@@ -62,7 +62,7 @@ impl RouterLeases {
             table: Table::new(settings.clone()),
             settings,
             lead: 0,
-            names_leases: false,
+            domains: None,
             facts: None,
             file: None,
             invalid: None,
@@ -81,12 +81,15 @@ impl RouterLeases {
         if (lead - self.lead).abs() > CLOCK_ERROR_MAX {
             self.lead = lead;
         }
-        // Devices complete names with the router's domain. A router with none, or with several, gets that of this node.
-        let own_domain = Hostname::parse(&state.domain).ok();
+        // Devices complete names with the domain of the router's own network. If that is unknown, it gets that of this node.
+        let of_network = ShortNames::of_domains(&state.settings);
+        let of_network = of_network.domain(Address::new(self.address)).cloned();
+        let own_domain = of_network.or_else(|| Hostname::parse(&state.domain).ok());
         let names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
+        let domains = names_leases.then(|| state.settings.only_domains());
         let facts = facts_of(state);
-        if names_leases != self.names_leases || facts != self.facts {
-            self.names_leases = names_leases;
+        if domains != self.domains || facts != self.facts {
+            self.domains = domains;
             self.facts = facts;
             self.names = None;
         }
@@ -175,15 +178,21 @@ impl RouterLeases {
         {
             let table = self.table.clone();
             let facts = self.facts.clone();
-            let names_leases = self.names_leases;
+            let domains = self.domains.clone();
+            let domain = self.settings.domain.clone();
             self.entries = entries.clone();
             let derive = move || {
                 let view = Projection::clone(&records).beside(&entries);
+                let names_lease = |ip: Ipv4Addr| {
+                    let address = Address::new(ip.into());
+                    let is_named = |domains| ShortNames::names_lease(domains, &domain, address);
+                    domains.as_ref().is_some_and(is_named)
+                };
                 let resolver = ResolverBeside {
                     view: &view,
                     completion: &ShortNames::default(),
                     facts: facts.as_ref(),
-                    names_lease: &|_| names_leases,
+                    names_lease: &names_lease,
                 };
                 table.names_beside(view.with_own_entries(), &resolver, there)
             };

@@ -87,6 +87,7 @@ impl ResolverCheck {
             self.state.send_modify(|state| {
                 state.unreadable = unreadable;
                 state.short_name_domains = short_names.domains().map(str::to_owned).collect();
+                state.short_name_options = short_names.options();
             });
             files_read.notify_one();
             self.note_suspects().await?;

@@ -1,18 +1,17 @@
 //! The settings `domain` of dnsmasq.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use dnsmasq::{Domain, Scope};
+use dnsmasq::{Domain, DomainMap, Scope};
+use hosts::Address;
 
 use super::{Setting, canonical};
 
 /// The domains that complete the names of devices.
 #[derive(Default)]
 pub(crate) struct Domains {
-    pub(super) default: Option<String>,
-    /// Domains of address ranges, by the first address.
-    ranges: BTreeMap<IpAddr, (IpAddr, String)>,
+    by_address: DomainMap<Arc<str>>,
     all: BTreeSet<String>,
 }
 
@@ -28,28 +27,20 @@ impl Domains {
                 continue;
             }
             domains.all.insert(canonical(name));
-            match scope {
-                Scope::All => domains.default = Some(canonical(name)),
-                Scope::Range(first, last) => {
-                    domains
-                        .ranges
-                        .insert(first.ip(), (last.ip(), canonical(name)));
-                }
-                Scope::Interface => {}
-            }
+            domains.by_address.add(canonical(name).into(), scope);
         }
         domains
     }
 
     /// The domain of an address.
     pub(crate) fn of(&self, address: &str) -> Option<&str> {
-        let address: IpAddr = address.parse().ok()?;
-        let before = self.ranges.range(..=address).next_back();
-        let range = before.filter(|(_, (to, _))| address <= *to);
-        range
-            .map(|(_, (_, domain))| domain)
-            .or(self.default.as_ref())
-            .map(String::as_str)
+        let address = Address::new(address.parse().ok()?);
+        self.by_address.of(address).map(Arc::as_ref)
+    }
+
+    /// The domain of a name without an address.
+    pub(super) fn general(&self) -> Option<&str> {
+        self.by_address.general().map(Arc::as_ref)
     }
 
     pub(super) fn contains(&self, name: &str) -> bool {
