@@ -1,5 +1,6 @@
 //! Routers that get a copy of the hosts file: real Dropbear, BusyBox and dnsmasq, with both SSH clients.
 
+mod access_points;
 mod disabling;
 mod disturbance;
 mod following;
@@ -8,8 +9,10 @@ mod luci;
 mod one_verdict;
 mod own_entries;
 mod records;
+mod reset;
 mod settings;
 mod upstream;
+mod vlans;
 mod wildcards;
 
 use std::ops::{Deref, DerefMut};

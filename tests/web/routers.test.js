@@ -49,11 +49,15 @@ scenario('a right, a wrong and a silent router fit each width', async (test) => 
       { ...router, name: 'firewall', address: '192.168.1.1', kind: 'opnsense', state: 'wrong', summary: 'wrong for 300 s', detail: 'answers nas.lan with 10.0.0.7 instead of 10.0.0.8' },
       { ...router, name: 'gateway', address: '10.1.0.1', site: 'cabin', kind: 'unifi', state: 'silent', summary: 'silent for 300 s', detail: 'does not answer nas.lan within 2 s' },
     ];
+    status.access_points = [
+      { ...router, name: 'loft', address: '192.168.1.3', kind: 'access-point', state: 'right', summary: 'right', copy: { leases: 0, devices: 14, warning: null } },
+    ];
   });
   await signIn(page, 'nodes');
   for (const width of [1440, 390, 320]) {
     await page.setViewportSize({ width, height: 900 });
     await sees(row(page, '192.168.1.2'), 'sends 12 leases');
+    await sees(row(page, 'loft'), 'Names of 14 devices');
     await sees(row(page, 'firewall'), /It answers nas\.lan with 10\.0\.0\.7/);
     await sees(row(page, 'gateway'), 'Silent for 300 s');
     await row(page, 'gateway').scrollIntoViewIfNeeded();

@@ -147,6 +147,9 @@ const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
 /// Adds the replacement of a router's key.
 const ROUTER_KEYS: u32 = 18;
 
+/// Adds access points as a kind of router.
+const ACCESS_POINTS: u32 = FormatLevel::ACCESS_POINTS;
+
 /// Adds the rejection of `localhost`.
 const LOCALHOST: u32 = 18;
 

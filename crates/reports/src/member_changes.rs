@@ -44,7 +44,7 @@ pub fn secrets_left_on(node: &ClusterNode, status: &Status) -> String {
     if nodes.any(|other| other.id == node.id && other.has_vote) {
         secrets.push("the CA key, which gives admin access to the cluster".to_owned());
     }
-    let routers = status.answer.routers.iter();
+    let routers = status.answer.routers_and_access_points();
     let copies = routers.filter(|router| !router.host_key.is_empty());
     let copies = Vec::from_iter(copies.map(|router| router.name.as_str()));
     if !copies.is_empty() {

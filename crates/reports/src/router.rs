@@ -13,7 +13,7 @@ use serde::Serialize;
 use setup::SetupStep;
 use utoipa::ToSchema;
 
-/// All routers, by name.
+/// All routers by name, and then the access points.
 #[derive(Serialize, Debug, ToSchema)]
 pub struct Routers(pub Vec<RouterState>);
 
@@ -113,20 +113,33 @@ impl Report for RouterAdded {
     fn table(&self, _: Page) -> String {
         let doctor = user_command::spelled("router-hosts doctor");
         let doctor = format!("\nSee what a failure would cost:\n  {doctor}\n");
+        let copy = self.router.as_ref().and_then(|router| router.copy.as_ref());
+        let devices = copy.and_then(|copy| copy.devices);
+        let copy_stays = match devices {
+            Some(_) => format!(
+                "{COPY_STAYS}It serves no DHCP, so its LuCI also gets the names of devices.\n"
+            ),
+            None => COPY_STAYS.to_owned(),
+        };
         let first = match (&self.router, &self.answered) {
+            (Some(router), _) if router.is_access_point() && devices.is_some() => format!(
+                "Added {} as an access point: it gets the names of devices for LuCI ({} now), and no DNS names.\n",
+                router.name,
+                devices.unwrap_or_default()
+            ),
             (None, _) => "A FRITZ!Box stores no names, so its devices must ask a node. The cluster stores nothing.\n".to_owned(),
             (Some(router), Some(host)) if RouterKind::parse(&router.kind).is_some_and(RouterKind::is_secondary) => format!(
                 "Added {}: it answers {host}.\nNot checked: names that it forwards in the same domains, such as those of \
                  DHCP. The zones hide them; --print shows the remedy.\n",
                 router.name
             ),
-            (Some(router), Some(host)) if self.has_copy => format!("Added {}: it answers {host}.\n{COPY_STAYS}{doctor}", router.name),
+            (Some(router), Some(host)) if self.has_copy => format!("Added {}: it answers {host}.\n{copy_stays}{doctor}", router.name),
             (Some(router), Some(host)) => format!(
                 "Added {}: it answers {host}.\nDevices that ask the router get the names while a node runs.\n{doctor}",
                 router.name
             ),
             (Some(router), None) if self.has_copy => format!(
-                "Added {}: it gets a copy of the names after each change.\n{COPY_STAYS}",
+                "Added {}: it gets a copy of the names after each change.\n{copy_stays}",
                 router.name
             ),
             (Some(router), None) => {

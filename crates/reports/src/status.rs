@@ -103,6 +103,9 @@ pub struct Status {
     /// The routers, by name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub routers: Vec<RouterState>,
+    /// The access points, by name.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub access_points: Vec<RouterState>,
     /// The numbers of the short table; absent if the answering node does not know them.
     #[serde(skip)]
     pub overview: Option<Overview>,
@@ -478,6 +481,7 @@ impl From<pb::StatusResponse> for Status {
             backup: message.backup.map(|it| Backups::new(it, &nodes)),
             machines: message.machines.into_iter().map(Machine::from).collect(),
             routers,
+            access_points: message.access_points.into_iter().map(Into::into).collect(),
             alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,

@@ -64,7 +64,7 @@
  * @typedef {{ kind: string, command: string | null, node: string | null, text: string | null }} Remedy
  * @typedef {{ name: string, address: string, kind: string, site: string | null, domains: string[], node: string | null, state: string,
  *   detail: string | null, seconds: number, answered_revision: number, differences?: Comparison[],
- *   summary: string, is_checking?: boolean, is_right_in_domains?: boolean, copy?: { leases: number, warning: string | null } }} Router
+ *   summary: string, is_checking?: boolean, is_right_in_domains?: boolean, copy?: { leases: number, devices?: number, warning: string | null } }} Router
  * @typedef {{ steps: { text: string, lines: string | null }[], warnings?: string[] }} RouterSteps
  * @typedef {{ code?: string, text: string, degrades: boolean, alarm?: string, fact?: string, remedy?: Remedy, follows?: number, members?: Problem[] }} Problem
  * @typedef {'works' | 'impaired' | 'fails' | 'unknown'} DnsState
@@ -73,7 +73,7 @@
  *   ipv6: string | null, site: string | null, machines?: DnsMachine[] }} DnsAddress
  * @typedef {{ node: string, absent: string, changes: number }} LoneNode
  * @typedef {{ name: string, from: string[], to: string[], stays: boolean }} ExpectedMove
- * @typedef {{ verdict: string, alone?: LoneNode, moves_if_alone?: ExpectedMove[], explanation: string, nodes: Member[], routers?: Router[], third_vote?: ThirdVote, spare_voters?: number,
+ * @typedef {{ verdict: string, alone?: LoneNode, moves_if_alone?: ExpectedMove[], explanation: string, nodes: Member[], routers?: Router[], access_points?: Router[], third_vote?: ThirdVote, spare_voters?: number,
  *   votes?: { present: number, all: number, needed: number },
  *   dns: { state: DnsState, line: string, summary: string, problem?: number, is_checking?: boolean, addresses: DnsAddress[] }, problems?: Problem[],
  *   machines?: { node: number, checks_resolver: boolean, addresses: object[] }[],

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use hosts::failover::Site;
-use hosts::trust::Router;
+use hosts::trust::{Router, RouterKind};
 
 use crate::cluster as wire;
 
@@ -20,6 +20,20 @@ pub fn router_to_wire(router: &Router) -> wire::Router {
         user: login.map(|it| it.user.clone()).unwrap_or_default(),
         host_key: login.map(|it| it.host_key.clone()).unwrap_or_default(),
         ..wire::Router::default()
+    }
+}
+
+impl wire::Router {
+    /// Whether it is no resolver.
+    pub fn is_access_point(&self) -> bool {
+        RouterKind::parse(&self.kind) == Some(RouterKind::AccessPoint)
+    }
+}
+
+impl wire::StatusResponse {
+    /// All rows of `router add`.
+    pub fn routers_and_access_points(&self) -> impl Iterator<Item = &wire::Router> {
+        self.routers.iter().chain(&self.access_points)
     }
 }
 

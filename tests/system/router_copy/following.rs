@@ -214,6 +214,7 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
     router.trust_at(&node);
     let (shown, succeeded) = node.type_in(&router.add_command());
     assert!(succeeded && shown.contains("restore its backup"), "{shown}");
+    assert_eq!(follow("--if-not-exists")["allows_edits"], true);
 
     deploy(&router, "host-record=tv.lan,10.0.0.7");
     node.until("router-hosts host get tv.lan | grep applied-by:resolver=router");

@@ -99,6 +99,11 @@ impl SmallRouter {
         self.power_on();
     }
 
+    /// Disables dnsmasq, as OpenWrt's guide for an access point says.
+    pub(crate) fn become_access_point(&self) {
+        self.run("/etc/init.d/dnsmasq stop; rm /etc/rc.d/S19dnsmasq");
+    }
+
     /// Unpacks its unchanged host key, as the restore of each backup does.
     pub(crate) fn restore_host_key(&self) {
         self.run("tar -czf /tmp/key.tgz -C / etc/dropbear/*_host_key; tar -xzf /tmp/key.tgz -C /");

@@ -88,8 +88,16 @@ impl Add {
 pub(crate) const FRITZBOX: &str = "fritzbox";
 
 /// The values of `--kind`.
-const KINDS: [&str; 8] = [
-    "openwrt", "dnsmasq", "opnsense", "pfsense", "unifi", "routeros", "other", FRITZBOX,
+const KINDS: [&str; 9] = [
+    "openwrt",
+    "access-point",
+    "dnsmasq",
+    "opnsense",
+    "pfsense",
+    "unifi",
+    "routeros",
+    "other",
+    FRITZBOX,
 ];
 
 fn user(text: &str) -> Result<String, &'static str> {
@@ -101,14 +109,17 @@ const ADD_HELP: &str = "\
 openwrt and dnsmasq get a copy of all names: your ssh logs in once, and installs a receiver.
 From then on, nodes log in as root with a key. dnsmasq restarts if it needs a new setting.
 As root on a node, the command also follows the entries of a new router; with --host-key, read-only.
+An access-point is an OpenWrt that no device asks: its LuCI gets the names of devices. The kind
+openwrt recognises one by its disabled dnsmasq.
 opnsense and pfsense transfer the zones; unifi, routeros and other forward the domains. For these,
 the command prints the settings, and waits for 10 minutes, or --timeout. For fritzbox, it only
 prints the setting of DHCP.
 
 The command succeeds when the router has answered a host. A second run repairs the router, and keeps
-the options of the first.
+the options of the first. In a terminal, it offers to forget a changed host key, and to follow.
 
 Examples:
   router-hosts router add 192.168.1.2 --kind openwrt
+  router-hosts router add 192.168.1.3 --kind access-point
   router-hosts router add 192.168.1.1 --kind unifi --name gateway
   router-hosts router add 192.168.178.1 --kind fritzbox";

@@ -1,19 +1,21 @@
 //! Runs `router-hosts router`.
 
 mod existing;
+mod installation;
 
 use super::new_request;
 #[cfg(feature = "node")]
 use super::own_node::terminal::Terminal;
 use crate::args::router::{Add, FRITZBOX, Router};
+use client::Client;
 use client::flags::Entries;
 use client::output::{Format, Output};
-use client::router::{destination, kind_of_copy, remove};
+use client::router::remove;
 use client::signals::Interrupt;
-use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
+use installation::{Wanted, install};
 #[cfg(feature = "node")]
-use machine::{following, following::Unconnected, setup};
+use machine::{following, setup};
 use proto::cluster::{self as pb, AddRouterRequest};
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -23,9 +25,6 @@ use reports::router::setup::{first_names, step};
 use reports::router::{Routers, add_command, steps_text};
 use resolver_control::ssh::receiver;
 use std::collections::BTreeSet;
-use std::time::Duration;
-use tokio::process::Child;
-use tokio::time::timeout;
 
 pub(super) async fn run(
     command: Router,
@@ -46,7 +45,10 @@ pub(super) async fn run(
             })
         }
         Router::Add(arguments) => add(*arguments, client, output).await,
-        Router::List => output.report(&Routers(client.status_without_hashes().await?.routers)),
+        Router::List => {
+            let status = client.status_without_hashes().await?;
+            output.report(&Routers(status.routers_and_access_points()))
+        }
         Router::Remove { name, names } => {
             output.report(&remove(&name, names.drop_names, client, output).await?)
         }
@@ -58,8 +60,7 @@ pub(super) async fn add(
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
-    #[cfg(feature = "node")]
+    let with_receiver = RouterKind::parse(&arguments.kind).filter(|kind| kind.has_receiver());
     let is_ordered = arguments.follows();
     if arguments.if_not_exists
         && let Some(found) = existing::find(&arguments, client).await?
@@ -96,32 +97,29 @@ pub(super) async fn add(
         only_create: false,
     };
     let mut earlier = None;
-    if copy.is_some() && !request.host_key.is_empty() {
+    if with_receiver.is_some() && !request.host_key.is_empty() {
         earlier = require_stored(&request.address, client).await?;
     }
     let mut interrupt = Interrupt::watch();
-    let logs_in = copy.is_some() && !arguments.print && request.host_key.is_empty();
-    #[cfg_attr(
-        not(feature = "node"),
-        expect(unused_variables, reason = "only following needs the login")
-    )]
-    let (mut stored, login) = match copy {
+    let logs_in = !arguments.print && request.host_key.is_empty();
+    let (mut stored, login) = match with_receiver {
         Some(kind) if logs_in => {
-            let (stored, login) = install(
-                request,
+            let wanted = Wanted {
                 kind,
-                !arguments.no_wait && arguments.entries != Some(Entries::Leave),
-                client,
-                output,
-                &mut interrupt,
-            )
-            .await?;
+                needs_copy: is_ordered,
+                may_follow: !arguments.no_wait && arguments.entries != Some(Entries::Leave),
+            };
+            let (stored, login) = install(request, wanted, client, output, &mut interrupt).await?;
             earlier.clone_from(&login.earlier);
             (stored, Some(login))
         }
         _ => (client.add_router(request, &new_request()?).await?, None),
     };
-    if let Some(kind) = copy.filter(|_| arguments.print) {
+    // An access point stays one, although `--kind` says `openwrt`.
+    let stored_kind = RouterKind::parse(&stored.router.kind);
+    if let Some(kind) = stored_kind.filter(|kind| kind.has_receiver())
+        && arguments.print
+    {
         let script = receiver::script(kind, &stored.public_keys);
         let next = format!(
             "{} --host-key 'ssh-ed25519 KEY'",
@@ -167,13 +165,16 @@ pub(super) async fn add(
     drop(bar);
     let mut added = added?;
     let is_followed = earlier.as_ref().is_some_and(is_followed);
-    // After `--print`, the cluster has the router, which has got no names yet.
+    // A reset takes the permission to edit.
+    let lacks_consent = login
+        .as_ref()
+        .is_some_and(|login| !(is_followed && login.allows_edits));
+    #[cfg(feature = "node")]
+    let has_user = super::offer::has_user(output);
     #[cfg(feature = "node")]
     let follows_by_default = arguments.entries.is_none()
-        && copy.is_some()
-        && earlier
-            .as_ref()
-            .is_none_or(|router| router.host_key.is_empty());
+        && stored_kind.is_some_and(RouterKind::is_copy)
+        && (!earlier.as_ref().is_some_and(had_copy) || (lacks_consent && has_user));
     #[cfg(feature = "node")]
     let will_follow = is_ordered || (follows_by_default && following::require_own_node().is_ok());
     #[cfg(not(feature = "node"))]
@@ -190,6 +191,9 @@ pub(super) async fn add(
             .is_some_and(|earlier| is_reset(earlier, &stored.router))
     {
         output.note(AFTER_RESET);
+        if lacks_consent && !will_follow && arguments.entries.is_none() {
+            output.note(READ_ONLY_AFTER_RESET);
+        }
     }
     drop(interrupt);
     #[cfg(feature = "node")]
@@ -216,7 +220,8 @@ pub(super) async fn add(
                 name,
                 login,
                 unconnected,
-                has_user: super::offer::has_user(output),
+                has_user,
+                is_followed,
             };
             setup::take_from_router(router, user).await?;
         }
@@ -228,6 +233,11 @@ fn is_followed(router: &pb::Router) -> bool {
     router.report.as_ref().and_then(|report| report.follows) == Some(true)
 }
 
+/// After `--print`, the cluster has a router that has got no names yet.
+fn had_copy(router: &pb::Router) -> bool {
+    !router.host_key.is_empty() && !router.is_access_point()
+}
+
 /// A reset or a replacement gives a router a new host key.
 fn is_reset(earlier: &pb::Router, present: &pb::Router) -> bool {
     !earlier.host_key.is_empty() && earlier.host_key != present.host_key
@@ -235,6 +245,8 @@ fn is_reset(earlier: &pb::Router, present: &pb::Router) -> bool {
 
 const AFTER_RESET: &str = "The cluster still follows this router, and keeps the names that it had before its reset. To edit \
     them there, restore its backup, or enter them again. Its other settings, such as DHCP, do not return by themselves.";
+
+const READ_ONLY_AFTER_RESET: &str = "It is read-only now. To allow edits, run this command with `--entries follow`, as root on a node.";
 
 /// Refuses `--entries` before anything changes.
 fn require_followable(arguments: &Add) -> Result<(), Failure> {
@@ -262,14 +274,14 @@ fn require_followable(arguments: &Add) -> Result<(), Failure> {
 
 /// Returns the stored router. Refuses a host key for any other one: its new row would have another key than the pasted one.
 async fn require_stored(address: &str, client: &mut Client) -> Result<Option<pb::Router>, Failure> {
-    let routers = client.status_without_hashes().await?.answer.routers;
+    let status = client.status_without_hashes().await?.answer;
     // The node explains an invalid address.
     let Some(wanted) = router_address(address) else {
         return Ok(None);
     };
-    let mut routers = routers.into_iter();
+    let mut routers = status.routers_and_access_points();
     if let Some(stored) = routers.find(|router| router_address(&router.address) == Some(wanted)) {
-        return Ok(Some(stored));
+        return Ok(Some(stored.clone()));
     }
     let message =
         format!("there is no router {address}, so the cluster has no key that it accepts");
@@ -277,120 +289,6 @@ async fn require_stored(address: &str, client: &mut Client) -> Result<Option<pb:
         .hint("run the command with --print instead of --host-key, and paste its lines again"))
 }
 
-/// What an installation leaves for following.
-struct Login {
-    /// The SSH client, which is still logged in.
-    #[cfg_attr(
-        not(feature = "node"),
-        expect(dead_code, reason = "only following needs the login")
-    )]
-    client: Child,
-    /// The router as the cluster had it before; `None` if it is new.
-    earlier: Option<pb::Router>,
-    #[cfg(feature = "node")]
-    unconnected: Option<Unconnected>,
-}
-
-/// Stores the row first, so that the cluster refuses before the router is touched, and the host key last. After a
-/// failure, both are as they were.
-async fn install(
-    request: AddRouterRequest,
-    kind: RouterKind,
-    #[cfg_attr(
-        not(feature = "node"),
-        expect(unused_variables, reason = "only a node follows a router")
-    )]
-    may_follow: bool,
-    client: &mut Client,
-    output: &Output,
-    interrupt: &mut Interrupt,
-) -> Result<(StoredRouter, Login), Failure> {
-    // A working row keeps its port until the new one has worked.
-    let first = AddRouterRequest {
-        ssh_port: 0,
-        user: String::new(),
-        ..request.clone()
-    };
-    let StoredRouter {
-        router,
-        public_keys,
-        is_new,
-        ..
-    } = client.add_router(first, &new_request()?).await?;
-    let steps = async {
-        // The answer to a change has no report.
-        let earlier = if is_new {
-            None
-        } else {
-            Some(client.router(&router.name).await?)
-        };
-        let mut wanted = router.clone();
-        if request.ssh_port > 0 {
-            wanted.ssh_port = request.ssh_port;
-        }
-        if !request.user.is_empty() {
-            wanted.user.clone_from(&request.user);
-        }
-        let destination = destination(&wanted)?;
-        let ip = destination.address.ip();
-        let limit = client.limit(INSTALL_TIME);
-        let installing = receiver::install(&destination, kind, &public_keys);
-        let installed = timeout(limit, installing).await.map_err(|_| {
-            let why = format!("the login and installation on {ip} have not ended in {limit:?}");
-            Failure::of(reasons::SSH_FAILED, why)
-                .hint("wait longer with --timeout, or add --print, which needs no login")
-        })??;
-        // The router gets the names of the cluster as soon as its host key is stored.
-        #[cfg(feature = "node")]
-        let (installed, unconnected) = if is_new
-            && may_follow
-            && following::require_own_node().is_ok()
-        {
-            let mut installed = installed;
-            let shell = resolver_control::ssh::RouterShell::of_login(destination, installed.client);
-            let unconnected = Box::pin(Unconnected::ask_router(&shell, &Terminal(output))).await;
-            installed.client = shell.into_login();
-            (installed, Some(unconnected))
-        } else {
-            (installed, None)
-        };
-        let host_key = installed.host_key.clone();
-        let last = AddRouterRequest {
-            host_key,
-            ..request.clone()
-        };
-        let mut stored = client.add_router(last, &new_request()?).await?;
-        stored
-            .report
-            .warnings
-            .extend_from_slice(&installed.warnings);
-        let login = Login {
-            client: installed.keep().await?,
-            earlier,
-            #[cfg(feature = "node")]
-            unconnected,
-        };
-        Ok((stored, login))
-    };
-    let stored = tokio::select! {
-        stored = steps => stored,
-        () = interrupt.comes() => Err(interrupted("the installation has not ended")),
-    };
-    if stored.is_err()
-        && is_new
-        && let Err(failure) = client.remove_router(&router.name, &new_request()?).await
-    {
-        let (name, cause) = (&router.name, failure.message);
-        output.warn([format!(
-            "{name} is still listed, because {cause}: run `router-hosts router remove {name}`"
-        )]);
-    }
-    stored
-}
-
 fn interrupted(state: &str) -> Failure {
     Failure::of(reasons::INTERRUPTED, format!("interrupted: {state}")).hint("run the command again")
 }
-
-/// The time for the login and the installation without `--timeout`. The user may have to look for a password.
-const INSTALL_TIME: Duration = Duration::from_secs(600);

@@ -1,9 +1,11 @@
 //! Adds routers, waits for their answers, and removes them.
 
+mod access_point;
+
 use super::{Cluster, malformed};
 use crate::{Client, READ, RequestKey, View};
 use hosts::trust::RouterKind;
-use hosts::{shorten, sort};
+use hosts::{FormatLevel, shorten, sort};
 use proto::cluster as pb;
 use proto::cluster::router_copy::Fault;
 use proto::cluster::router_report::State;
@@ -22,7 +24,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub struct StoredRouter {
     /// Its settings.
     pub router: pb::Router,
-    /// For a copy: the Ed25519 key that it must accept, and then those that this key has replaced.
+    /// For a receiver: the Ed25519 key that it must accept, and then those that this key has replaced.
     pub public_keys: Vec<Vec<u8>>,
     /// The report while it is unchecked.
     pub report: RouterAdded,
@@ -62,6 +64,11 @@ impl Client {
         new: pb::AddRouterRequest,
         key: &RequestKey,
     ) -> Result<StoredRouter, Failure> {
+        // A node with 0.10.0 does not know the kind.
+        if RouterKind::parse(&new.kind) == Some(RouterKind::AccessPoint) {
+            self.require_format(FormatLevel::ACCESS_POINTS, "access points")
+                .await?;
+        }
         let status = self.status_for_router(&new.address).await?;
         let answer = self
             .change("add the router", key, CALL, new, Cluster::add_router)
@@ -83,7 +90,10 @@ impl Client {
         let mut known = status.answer.routers.iter();
         Ok(StoredRouter {
             lacked_records: known.any(|old| old.name == router.name && lacks_records(old)),
-            is_new: status.routers.iter().all(|it| it.name != router.name),
+            is_new: status
+                .answer
+                .routers_and_access_points()
+                .all(|old| old.name != router.name),
             router,
             public_keys: keys.filter(|key| !key.is_empty()).map(Vec::from).collect(),
             report,
@@ -126,6 +136,9 @@ impl Client {
         progress: impl Fn(&str),
         mut warn: impl FnMut(&[String]),
     ) -> Result<RouterAdded, Failure> {
+        if stored.router.is_access_point() {
+            return self.wait_for_access_point(stored, progress).await;
+        }
         let name = &stored.router.name;
         let is_copy = !stored.public_keys.is_empty();
         let began = Instant::now();
@@ -275,7 +288,7 @@ impl Client {
         let had_copy = RouterKind::parse(&kind).is_some_and(RouterKind::is_copy);
         let names = (had_copy && why.is_empty()).then(|| setup::step(LOST_NAMES, EXPORT_AS_HOSTS));
         let step = match RouterKind::parse(&kind) {
-            Some(kind) if kind.is_copy() => (!why.is_empty()).then(|| {
+            Some(kind) if kind.has_receiver() => (!why.is_empty()).then(|| {
                 let text = format!("The router {why}, so it may keep the names. If it has the receiver, run there as root");
                 setup::step(text, RECEIVER_REMOVAL)
             }),
@@ -318,14 +331,20 @@ impl Client {
             reads_codes: true,
         };
         let status = self.read("ask for the routers", READ, message, Cluster::status);
-        Ok(status.await?.routers)
+        Ok(status.await?.routers_and_access_points().cloned().collect())
     }
 }
 
 /// Whether no wait helps. A router `lacks_host` if it is unchecked after a check. A copy needs no host: it only has to arrive.
 fn is_lasting(fault: Fault, lacks_host: bool, is_copy: bool) -> bool {
-    matches!(fault, Fault::NoClient | Fault::NotAllowed | Fault::TooLarge)
-        || (fault == Fault::None && lacks_host && !is_copy)
+    matches!(
+        fault,
+        Fault::NoClient
+            | Fault::NotAllowed
+            | Fault::TooLarge
+            | Fault::ServesDhcp
+            | Fault::LeasesInFlash
+    ) || (fault == Fault::None && lacks_host && !is_copy)
 }
 
 /// The failure after a wait of `limit`. `detail` is the last state of the router.

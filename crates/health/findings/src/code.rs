@@ -500,6 +500,9 @@ codes! {
         RouterUnattended "ROUTER_UNATTENDED" Dns
             "No node can look after a router. That needs a running node of its site, with the router's address in `[checks] allow`, and for a copy an SSH client."
             "Devices that ask the router may get old names."
+        AccessPointStale "ACCESS_POINT_STALE" Other
+            "The lease file of an access point could not be written for 10 s, or no node can look after it."
+            "Devices notice nothing, but the LuCI of the access point lacks their names, or shows old ones."
         ReservationsUnwritten "RESERVATIONS_UNWRITTEN" Other
             "The file with the reservations cannot be written, on a node or on a router."
             "A device may get another address than its reserved one."

@@ -134,6 +134,7 @@ impl StatusCollector {
             explanation,
             machines: self.with_domain_rules(survey.machines),
             routers: survey.routers,
+            access_points: survey.access_points,
             announced_dns: survey.announced_dns,
             // The API adds them: the probes are above this crate.
             moves_if_alone: Vec::new(),
@@ -185,6 +186,7 @@ impl StatusCollector {
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
             machines: machines::to_wire(&applied.projection, &nodes),
             routers: routers::all_to_wire(&applied.projection, &nodes),
+            access_points: routers::access_points_to_wire(&applied.projection, &nodes),
             hosts_by_site: machines::hosts_by_site(&applied.projection),
             own: self.handles.id,
             confirmed: Vec::new(),

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 pub struct Watched {
     /// Its part of the status of this node.
     pub report: RouterReport,
-    /// The check, while this node looks after the router.
+    /// The check, while this node looks after the router. An access point has none.
     pub check: Option<watch::Receiver<ResolverState>>,
 }
 
@@ -69,6 +69,13 @@ pub fn report_of<'a>(node: &'a NodeStatus, name: &str) -> Option<&'a RouterRepor
 pub fn all_to_wire(hosts: &Projection, nodes: &[NodeStatus]) -> Vec<wire::Router> {
     let rows = hosts.routers().into_iter();
     rows.map(|row| to_wire(row, nodes)).collect()
+}
+
+/// The same for the access points.
+pub(crate) fn access_points_to_wire(hosts: &Projection, nodes: &[NodeStatus]) -> Vec<wire::Router> {
+    let mut rows = hosts.routers_and_access_points();
+    rows.retain(|row| row.is_access_point());
+    rows.into_iter().map(|row| to_wire(row, nodes)).collect()
 }
 
 /// A router with the report of the node that looks after it, or with the reason why none does.

@@ -69,6 +69,9 @@ impl FormatLevel {
     /// The first format in which a drained target collects no falls, and a resume ends its recovery wait.
     pub const QUIET_DRAINS: u32 = 18;
 
+    /// The first format with access points.
+    pub const ACCESS_POINTS: u32 = 18;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

@@ -1,4 +1,4 @@
-//! Resolvers outside the cluster that devices ask (ADR 59).
+//! Resolvers outside the cluster that devices ask, and access points (ADR 59).
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub struct Router {
     pub site: Option<Site>,
     /// The domains that it transfers or forwards, without a final dot; none for a copy.
     pub domains: Vec<String>,
-    /// Present exactly if it gets a copy of the hosts file.
+    /// Present exactly if its kind [has a receiver](RouterKind::has_receiver).
     pub login: Option<RouterLogin>,
 }
 
@@ -38,6 +38,9 @@ pub enum RouterKind {
     UniFi,
     RouterOs,
     Other,
+    /// An OpenWrt that no device asks. It only gets the names of devices, for LuCI.
+    #[display("access-point")]
+    AccessPoint,
 }
 
 /// How a node reaches the receiver on a router with SSH.
@@ -83,10 +86,16 @@ pub(super) const PREFIX: &str = "router ";
 
 impl RouterKind {
     /// All kinds.
-    pub const ALL: [Self; 7] = {
-        use RouterKind::{Dnsmasq, OpenWrt, OpnSense, Other, PfSense, RouterOs, UniFi};
-        [OpenWrt, Dnsmasq, OpnSense, PfSense, UniFi, RouterOs, Other]
-    };
+    pub const ALL: [Self; 8] = [
+        Self::OpenWrt,
+        Self::Dnsmasq,
+        Self::OpnSense,
+        Self::PfSense,
+        Self::UniFi,
+        Self::RouterOs,
+        Self::Other,
+        Self::AccessPoint,
+    ];
 
     /// The kind that is displayed as `text`.
     pub fn parse(text: &str) -> Option<Self> {
@@ -98,7 +107,12 @@ impl RouterKind {
         matches!(self, Self::OpenWrt | Self::Dnsmasq)
     }
 
-    /// Whether it transfers the zones. A kind that is neither forwards queries.
+    /// Whether nodes log in to it with SSH.
+    pub const fn has_receiver(self) -> bool {
+        matches!(self, Self::OpenWrt | Self::Dnsmasq | Self::AccessPoint)
+    }
+
+    /// Whether it transfers the zones. Other kinds without a receiver forward queries.
     pub const fn is_secondary(self) -> bool {
         matches!(self, Self::OpnSense | Self::PfSense)
     }
@@ -112,7 +126,7 @@ impl Router {
 
     /// Takes the keys from the row that it replaces, and the host key if it has none.
     pub(super) fn succeed(&mut self, hosts: &Projection) -> Result<(), SettingRejection> {
-        for old in hosts.routers() {
+        for old in hosts.routers_and_access_points() {
             let is_same = old.name == self.name;
             if is_same != (old.address == self.address && old.site == self.site) {
                 return Err(SettingRejection::RouterTaken(old.name.clone()));
@@ -140,6 +154,11 @@ impl Router {
         // Without former keys, the hash is that of earlier versions.
         let keys = String::from_iter(login.keys().map(|key| crate::digest::hex(&key.0)));
         encoder.text(&login.host_key).text(&keys)
+    }
+
+    /// Whether it is no resolver.
+    pub fn is_access_point(&self) -> bool {
+        self.kind == RouterKind::AccessPoint
     }
 
     /// Whether the router may still accept a key that was replaced.
@@ -214,8 +233,15 @@ impl fmt::Debug for RouterKey {
 }
 
 impl Projection {
-    /// The routers, by name.
+    /// The routers that devices ask, by name.
     pub fn routers(&self) -> Vec<&Arc<Router>> {
+        let mut rows = self.routers_and_access_points();
+        rows.retain(|row| !row.is_access_point());
+        rows
+    }
+
+    /// All rows of `router add`, by name.
+    pub fn routers_and_access_points(&self) -> Vec<&Arc<Router>> {
         let mut rows = Vec::from_iter(self.trust().settings().filter_map(Setting::router));
         crate::sort::by(&mut rows, |a, b| a.name.cmp(&b.name));
         rows

@@ -1,6 +1,6 @@
 //! Decides whether `init`, `join`, `dns connect` and `router add` follow the entries of a resolver (ADR 86).
 //!
-//! `--entries` decides. Without it, a first connection follows with edits, and a later command permits nothing new.
+//! `--entries` decides. Without it, a first connection follows with edits, and a later command permits nothing new without a question.
 
 mod command;
 
@@ -144,7 +144,7 @@ pub(super) async fn take(
     optional(Box::pin(by_default).await, "dns follow", user)
 }
 
-/// A router with a copy that `router add` has just given its first names.
+/// A router with a copy that `router add` has just given its first names, or has repaired in a terminal.
 pub struct NewRouter<'a> {
     /// Its name in the cluster.
     pub name: &'a str,
@@ -154,6 +154,8 @@ pub struct NewRouter<'a> {
     pub unconnected: Option<Unconnected>,
     /// Whether a person can answer a question.
     pub has_user: bool,
+    /// Whether a node follows it already, read-only.
+    pub is_followed: bool,
 }
 
 /// The step of `router add` without `--entries`. Only root on a node can follow, so others get the command. A failure is a warning.
@@ -163,11 +165,20 @@ pub async fn take_from_router(router: NewRouter<'_>, user: &impl User) -> Result
         login,
         unconnected,
         has_user,
+        is_followed,
     } = router;
     let by_default = async {
         if !can_follow_router(name).await {
+            let (goal, option) = if is_followed {
+                (
+                    "let the cluster disable the router's outdated entries",
+                    " --entries follow",
+                )
+            } else {
+                ("keep editing names in the router", "")
+            };
             user.note(&format!(
-                "To keep editing names in the router, run this as root on a node:\n  router-hosts dns follow --router {}",
+                "To {goal}, run this as root on a node:\n  router-hosts dns follow --router {}{option}",
                 hosts::shell::word(name)
             ));
             return Ok(false);
@@ -178,8 +189,12 @@ pub async fn take_from_router(router: NewRouter<'_>, user: &impl User) -> Result
         if !agrees(must_ask, &source, &consequence, user).await? {
             return Ok(false);
         }
-        let entries = login.is_none().then_some(Entries::ReadOnly);
-        follow_router(name, entries, login, unconnected, user).await
+        let entries = if login.is_some() {
+            Entries::Follow
+        } else {
+            Entries::ReadOnly
+        };
+        follow_router(name, Some(entries), login, unconnected, user).await
     };
     optional(Box::pin(by_default).await, "dns follow", user).map(drop)
 }
@@ -228,8 +243,16 @@ async fn agrees(
     }
     let question = format!("{consequence}\nFollow its entries?");
     let has_agreed = user.agrees(&question).await?;
-    if !has_agreed {
-        user.note(&format!("To follow later: {}", source.command()));
+    if has_agreed {
+        return Ok(true);
     }
-    Ok(has_agreed)
+    let command = source.command();
+    if source.router().is_some() && source.is_followed() {
+        user.note(&format!(
+            "It stays read-only. To allow edits later: {command} --entries follow"
+        ));
+    } else {
+        user.note(&format!("To follow later: {command}"));
+    }
+    Ok(false)
 }

@@ -88,7 +88,10 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     let routers = match place {
         Place::Alone(Some(_)) => {
             let mut client = client_of_node(&files, Some(ALONE_TIME)).await?;
-            client.status_without_hashes().await?.routers_and_access_points()
+            client
+                .status_without_hashes()
+                .await?
+                .routers_and_access_points()
         }
         _ => Vec::new(),
     };

@@ -321,7 +321,8 @@ impl PeerService for PeerApi {
         let UninstallRouterPeer { route, name } = request.into_inner();
         self.check(from, route.as_ref())?;
         let hosts = Arc::clone(&self.handles.applied.borrow().projection);
-        let router = hosts.routers().into_iter().find(|it| it.name == name);
+        let rows = hosts.routers_and_access_points();
+        let router = rows.into_iter().find(|row| row.name == name);
         let router =
             router.ok_or_else(|| Status::not_found("the node does not have the router"))?;
         Ok(Response::new(self.routers.uninstall(router).await))

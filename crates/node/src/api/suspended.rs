@@ -163,6 +163,7 @@ impl SuspendedNode {
             announced_dns: Vec::new(),
             moves_if_alone: Vec::new(),
             routers: Vec::new(),
+            access_points: Vec::new(),
             usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),
             verdict: verdict.into(),

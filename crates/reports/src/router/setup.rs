@@ -43,11 +43,11 @@ const PLACEHOLDER: &str = "IP-OF-";
 /// The port that `dns connect --listen` opens.
 const DNS_PORT: u16 = 5300;
 
-/// The steps after which `router` answers the names; none for a copy.
+/// The steps after which `router` answers the names; none for one with a receiver.
 pub fn steps(router: &pb::Router, status: &Status) -> Vec<SetupStep> {
     let nodes = nodes_of(status, &router.site);
     explained(match RouterKind::parse(&router.kind) {
-        Some(kind) if kind.is_copy() => Vec::new(),
+        Some(kind) if kind.has_receiver() => Vec::new(),
         Some(kind) if kind.is_secondary() && !nodes.is_empty() => secondary(kind, router, &nodes),
         kind => forwarding(kind, &router.domains, &nodes),
     })

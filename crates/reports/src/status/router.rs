@@ -5,17 +5,19 @@ use crate::comparison::ComparedName;
 use crate::table::{Table, or};
 use diagnosis::dns::{Evidence, is_wrong, router_now};
 use findings::{Doubt, listed};
+use hosts::counted;
+use hosts::trust::RouterKind;
 use proto::{DifferenceCause, cluster as pb};
 use serde::Serialize;
 
-/// A resolver outside the cluster that devices ask.
+/// A resolver outside the cluster that devices ask, or an access point.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
 pub struct RouterState {
     /// Its name.
     pub name: String,
     /// Its IP address, with a port if its DNS port is not 53.
     pub address: String,
-    /// `openwrt`, `dnsmasq`, `opnsense`, `pfsense`, `unifi`, `routeros` or `other`.
+    /// `openwrt`, `dnsmasq`, `opnsense`, `pfsense`, `unifi`, `routeros`, `other` or `access-point`.
     pub kind: String,
     /// Its site.
     pub site: Option<String>,
@@ -44,7 +46,7 @@ pub struct RouterState {
     pub answered_revision: u64,
     /// The host that it has answered rightly last.
     pub answered_host: Option<String>,
-    /// Its copy of the hosts file, if its kind has one.
+    /// Its copy of the hosts file, or the lease file of an access point.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copy: Option<RouterCopy>,
     /// At most 16 names that it answers otherwise than the cluster.
@@ -59,6 +61,9 @@ pub struct RouterCopy {
     pub revision: u64,
     /// The leases that the router has sent.
     pub leases: u32,
+    /// The devices that it has got for LuCI; absent if it gets none, as when it serves DHCP.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub devices: Option<u32>,
     /// Whether it is known to get wildcards and other records, too.
     #[serde(skip)]
     pub takes_records: bool,
@@ -89,6 +94,25 @@ impl RouterState {
         Some(format!("router {}: {warning}", self.name))
     }
 
+    /// Whether it is no resolver.
+    pub fn is_access_point(&self) -> bool {
+        RouterKind::parse(&self.kind) == Some(RouterKind::AccessPoint)
+    }
+
+    /// What LuCI gets, for a table. The state of an access point is that of these names.
+    fn device_names(&self) -> String {
+        if self.is_access_point() && self.state != RouterCheck::Right {
+            return self.summary.clone();
+        }
+        let devices = self.copy.as_ref().and_then(|copy| copy.devices);
+        or(devices.map(|count| counted(count, "device")), "")
+    }
+
+    /// The router, unless it is an access point.
+    fn as_resolver(&self) -> Option<&Self> {
+        (!self.is_access_point()).then_some(self)
+    }
+
     /// A row for each router.
     pub fn table(routers: &[Self]) -> Table<'_, Self> {
         Table::of(routers)
@@ -100,8 +124,14 @@ impl RouterState {
             .fixed("KIND", |it| &it.kind)
             .fixed("SITE", |it| or(it.site.as_ref(), ""))
             .fixed("NODE", |it| or(it.node.as_ref(), "-"))
-            .flowing("DNS", |router| &router.summary)
-            .spare("LEASES", |it| or(it.copy.as_ref().map(|it| it.leases), ""))
+            .flowing("DNS", |router| {
+                or(router.as_resolver().map(|router| &router.summary), "")
+            })
+            .spare("LEASES", |router| {
+                let copy = router.as_resolver().and_then(|router| router.copy.as_ref());
+                or(copy.map(|copy| copy.leases), "")
+            })
+            .fixed("LUCI", Self::device_names)
             .without_empty_columns()
     }
 }
@@ -170,6 +200,7 @@ impl From<pb::RouterCopy> for RouterCopy {
             dhcp_dns_servers: message.dhcp_options.clone().map(|it| it.dns_servers),
             revision: message.revision,
             leases: message.leases,
+            devices: message.devices,
             takes_records: message.takes_records,
             fault: (message.fault != 0).then_some(code),
             warning: some(message.detail).filter(|_| message.fault == 0),

@@ -148,12 +148,18 @@ impl Status {
         tinted(Tint::of_verdict(verdict), line.trim_end(), page) + "\n\n"
     }
 
+    /// The routers, and then the access points.
+    pub fn routers_and_access_points(&self) -> Vec<RouterState> {
+        [self.routers.as_slice(), &self.access_points].concat()
+    }
+
     /// The routers after an empty line, if there are any.
     pub(super) fn router_table(&self, page: Page) -> String {
-        match self.routers.is_empty() {
-            true => String::new(),
-            false => format!("\n{}", RouterState::table(&self.routers).text(page)),
+        let rows = self.routers_and_access_points();
+        if rows.is_empty() {
+            return String::new();
         }
+        format!("\n{}", RouterState::table(&rows).text(page))
     }
 
     /// Whether the table has the column DNS.
@@ -185,6 +191,7 @@ impl Status {
             .chain(
                 self.routers
                     .iter()
+                    .chain(&self.access_points)
                     .filter_map(|it| Some(it.warning()? + "\n")),
             )
             .collect();

@@ -12,6 +12,7 @@
 
 mod adguard;
 mod containers;
+mod devices;
 mod dhcp_settings;
 mod dnsmasq_leases;
 mod file;
@@ -34,6 +35,7 @@ mod time;
 mod warnings;
 
 pub use containers::{ANSWER_BYTES_MAX, Claims, Containers, InvalidAnswer, parse_containers};
+pub use devices::Devices;
 pub use dhcp_settings::{DhcpSettings, quoted};
 pub use dnsmasq_leases::DnsmasqLine;
 pub use file::{

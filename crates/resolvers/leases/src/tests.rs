@@ -2,6 +2,7 @@
 
 mod agreement;
 mod containers;
+mod devices;
 mod files;
 mod lines;
 mod lists;

@@ -8,10 +8,13 @@
 #   reservations SIZE SHA256 LINEAGE REVISION
 #   servers SIZE SHA256 LINEAGE REVISION
 #   records SIZE SHA256 LINEAGE REVISION  replaces the records, and restarts dnsmasq; also replies `later` or `rejected WHY`
+#   devices SIZE SHA256                 replaces the lease file for LuCI; `older` while a DHCP server has it
 #   entries                             if it allows edits: the lines of the router's own files, and their SHA256
 #   disable SIZE SHA256 LINEAGE REVISION LISTED FILE:LINE,...  as `records`, and disables those lines; also replies `waits CAUSE`
 #   key ssh-ed25519 BASE64              replaces the cluster's key, and ends the other sessions
 #   remove
+#
+# An access point takes only `look`, `devices`, `key` and `remove`.
 #
 # A node sends `look` every 3 s, and a small router starts a process slowly. So that request uses the shell's own commands.
 set -u
@@ -32,6 +35,8 @@ new=$dir/.router-hosts-$$
 # What this session knows: the settings, their paths and that of the leases, their last listing, the marks, and whether flash
 # has the hosts.
 settings='' watched='' hosts_paths='' leases='' listing='' settings_listing='' marks='' is_saved=''
+# The lease file for LuCI, unless the settings rule it out, and who has it: `free`, `dhcp` or `flash`.
+devices='' devices_state=''
 # The marks that /etc/config/dhcp had when OpenWrt generated its files, and the listing of those files.
 # shellcheck disable=SC2034 # for the script `disable`
 uci_marks='' marked_generation=''
@@ -126,6 +131,7 @@ stay_writer() { [ ! -e $run/writer ] || ! read -r writer _ <$run/writer || [ "$w
 # A restored or new cluster has another lineage, and counts anew. So does any cluster after `router add`.
 # Nodes that cannot reach each other send other files for one revision, so only a later one replaces the writer.
 is_older() {
+    [ "$1" != "$devices" ] || { is_dhcp_port_open || has_other_writer; return; }
     [ ! -e $run/fresh ] && [ -e "$hosts" ] && read -r _ _ _ old_lineage old_revision <"$hosts" || return
     [ "$1" != "$names" ] || { has_other_writer; return; }
     [ "$lineage" = "$old_lineage" ] || return
@@ -143,6 +149,7 @@ has_other_lines() {
     name='[A-Za-z0-9_.*-]+'
     case $1 in
     "$records") has_other_directives; return ;;
+    "$devices") form="[0-9]+ ([0-9a-f]{2}:){5}[0-9a-f]{2} [0-9.]+ $name [*]" ;;
     "$reserved") form='([0-9a-f]{2}:){5}[0-9a-f]{2},[0-9.]+' ;;
     "$servers") form="server=/$name/[A-Za-z0-9_.:#@%-]*" ;;
     *) form="[0-9a-f]*[:.][0-9a-f:.]+([[:blank:]]+$name)+" ;;
@@ -309,7 +316,7 @@ receive() {
     if is_older "$1"; then echo older && return; fi
     mkdir -p "$dir"
     medium=disk new=${1%/*}/.router-hosts-$$
-    [ "$kind" != openwrt ] || medium=memory
+    [ "$kind" = dnsmasq ] || medium=memory
     case "$kind $1" in "openwrt $home"/*) medium=flash ;; esac
     # dnsmasq needs several times the size of the file.
     fits memory "$(awk '/^Mem(Free|Available):/ { kib = $2 } END { print kib }' /proc/meminfo)" 10 "$1" || return
@@ -337,7 +344,7 @@ receive() {
         echo $$ "$now" >$run/writer
         [ "$1" != "$hosts" ] || { rm -f $run/fresh; echo "$now" >$run/changed; }
         [ "$1" != $reserved ] || echo "$revision" >$run/reserved
-        reload
+        [ "$1" = "$devices" ] || reload
         echo ok
     else
         echo 'failed write'
@@ -601,6 +608,26 @@ dhcp_pool() {
         END { if (pools + is_on) print "named has pool" }'
 }
 
+# Sets $devices and $devices_state. Without /etc/config/dhcp, LuCI reads no lease file. An access point may keep its pool in
+# that file, because its dnsmasq is disabled.
+find_devices() {
+    devices='' devices_state=''
+    [ "$kind" != dnsmasq ] && [ -e /etc/config/dhcp ] || return 0
+    devices_state=dhcp
+    if [ "$kind" = openwrt ] || [ -n "$(dnsmasq_pids)" ]; then
+        ! options | grep -q ^dhcp-range= && [ -z "$(dhcp_pool)" ] || return 0
+    fi
+    file=$(luci_lease_file)
+    case $(readlink -f "${file%/*}")/ in /tmp/*) devices=$file ;; *) devices_state=flash && return ;; esac
+    is_dhcp_port_open || devices_state=free
+}
+
+offer_devices() {
+    read_settings
+    find_devices
+    if [ "$devices_state" = free ]; then receive "$devices"; else echo older; fi
+}
+
 # The other programs that announce DNS servers for IPv6, and the devices whose static leases odhcpd reads.
 announcers() {
     [ ! -s /etc/radvd.conf ] || echo ipv6 radvd
@@ -608,7 +635,8 @@ announcers() {
 }
 
 files_state() {
-    sha256sum "$hosts" "$names" $reserved $servers "$records" 2>/dev/null | sed 's/^/sum /'
+    sha256sum "$hosts" "$names" $reserved $servers "$records" "$devices" 2>/dev/null | sed 's/^/sum /'
+    [ -z "$devices_state" ] || echo "devices $devices_state"
     [ ! -s "$records" ] || echo has-records
     [ ! -e $run/unsaved ] || echo unsaved
     lines route /proc/net/route 256
@@ -631,11 +659,12 @@ look() {
     date '+time %s'
     last=$listing
     find_more_hosts
-    set -- "$leases" "$hosts" "$names" $reserved $servers $run/unsaved $watched $more_hosts
+    set -- "$leases" ${devices:+"$devices"} "$hosts" "$names" $reserved $servers $run/unsaved $watched $more_hosts
     listing=$(exec ls -lLni "$@" 2>/dev/null)
     forwarding=0
     read -r forwarding 2>/dev/null </proc/sys/net/ipv6/conf/all/forwarding
     listing="$listing $forwarding"
+    if [ "$kind" = access-point ] || [ -n "$devices" ]; then ! is_dhcp_port_open || listing="$listing dhcp"; fi
     while read -r route; do listing="$listing $route"; done </proc/net/route
     [ ! -r /proc/net/if_inet6 ] || while read -r inet6 _; do listing="$listing $inet6"; done </proc/net/if_inet6
     if [ "$listing" = "$last" ] && is_before $run/seen-$$ "$@"; then printf 'same\nok\n' && return; fi
@@ -661,13 +690,17 @@ look() {
         )
         read_marks
     fi
+    find_devices
     files_state
-    lines lease "$leases" 2048
+    [ "$devices_state" = free ] || is_from_cluster "$leases" || lines lease "$leases" 2048
     lines 'ipv6 address' /proc/net/if_inet6 257
     printf 'ipv6 forwarding %s\n%s\n%s\nok\n' "$forwarding" "$facts" "$marks"
 }
 
-if [ "${1:-}" = options ]; then read_settings && echo "main=$main" && options; exit; fi
+if [ "${1:-}" = options ]; then
+    read_settings && echo "main=$main" && echo "$hosts_paths" | sed 's/^/hosts-path=/' && options
+    exit
+fi
 mkdir -p $run "$dir"
 trap 'rm -f "$new" $run/seen-$$ $run/read-$$' EXIT
 case ${1:-} in
@@ -681,6 +714,8 @@ shutdown) rm -f $run/next-save && save; exit ;;
 esac
 # shellcheck source=/dev/null
 . $home/disable
+# shellcheck source=/dev/null
+. $home/luci
 if [ "${1:-}" = guard ]; then guard; exit; fi
 trap '' PIPE
 # The login shell may have printed a line without its end.
@@ -691,8 +726,10 @@ while read -r request size sum lineage revision listed chosen && is_installed; d
     # A kill may have ended the guard, too.
     if [ -e $run/taking ] || [ -d $disabling ]; then is_running $run/guard 2>/dev/null || start_guard; fi
     [ "$request" = look ] || is_saved=''
+    case $request in look | devices | key | remove) ;; *) [ "$kind" != access-point ] || request=refused ;; esac
     case $request in
     look) look ;;
+    devices) offer_devices ;;
     hosts) receive "$hosts" ;;
     names) receive "$names" ;;
     reservations) if [ -d ${reserved%/*} ]; then receive $reserved; else echo 'failed request'; fi ;;

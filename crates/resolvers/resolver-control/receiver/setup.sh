@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs and removes the receiver of router-hosts. To remove it: sh /etc/router-hosts-copy/setup remove
 #
-# `router-hosts router add` sets $receiver, $disable and $setup to the scripts, and calls `install_receiver` and then `keep`.
+# `router-hosts router add` sets $receiver, $disable, $luci and $setup to the scripts, and calls `install_receiver` and then `keep`.
 # A shell that ends between these calls undoes a first installation.
 export PATH="$PATH:/usr/sbin:/sbin" LC_ALL=C
 umask 022
@@ -11,7 +11,7 @@ boot_link=/etc/rc.d/S18$name shutdown_link=/etc/rc.d/K89$name
 reserved=$home/reservations servers=$home/servers section='dhcp.@dnsmasq[0]'
 # Our line in authorized_keys, and that in the settings of dnsmasq.
 ours="[ /]$name\$"
-kind='' dir='' keys='' conf='' created='' records='' had_records=''
+kind='' dir='' keys='' conf='' created='' records='' had_records='' luci_settings=''
 # shellcheck source=/dev/null
 [ ! -e $home/settings ] || . $home/settings
 
@@ -206,13 +206,15 @@ is_free() { ! echo "$options" | grep "^$1=" | grep -qvx "$1=$2"; }
 
 find_dnsmasq() {
     if [ "$kind" = openwrt ] && ubus call service list '{"name":"dnsmasq"}' | grep -q instances; then until_dnsmasq_runs; fi
-    pids=$(pidof dnsmasq) || fail "dnsmasq does not run on it: start dnsmasq, or let its resolver forward with --kind other"
+    other_kind='let its resolver forward with --kind other'
+    [ "$kind" != openwrt ] || other_kind="add an access point with --kind access-point, or $other_kind"
+    pids=$(pidof dnsmasq) || fail "dnsmasq does not run on it: start dnsmasq, or $other_kind"
     options=$(sh -c "${receiver:?}" receiver options) has_dhcp='' has_servers=''
     case $options in *dhcp-range=*) has_dhcp=1 ;; esac
     ! is_free servers-file $servers || has_servers=1
     if [ "$kind" = openwrt ]; then
         main=$(echo "$options" | sed -n 's/^main=//p') dir=/tmp/hosts
-        echo "$options" | grep -qx "addn-hosts=$dir/*" ||
+        echo "$options" | grep -qx "hosts-path=$dir/*" ||
             fail "its dnsmasq does not read $dir: delete ignore_hosts_dir in /etc/config/dhcp, and reload dnsmasq"
         case $(uci -q get "$section.dhcphostsfile") in '' | "$reserved") ;; *) has_dhcp='' ;; esac
         case $(uci -q get "$section.serversfile") in '' | "$servers") ;; *) has_servers='' ;; esac
@@ -227,6 +229,21 @@ find_dnsmasq() {
         conf=${conf:-$1} records=/etc/dnsmasq.d/$name-records.conf
         [ "$conf" != "$1" ] || records=$home/$name-records.conf
     fi
+}
+
+# Whether dnsmasq runs, or starts at a boot.
+has_dnsmasq() {
+    ! pidof dnsmasq >/dev/null || return 0
+    set -- /etc/rc.d/S*dnsmasq
+    [ -e "$1" ] && [ "$(uci -q get "$section.disabled")" != 1 ]
+}
+
+# As find_dnsmasq. LuCI reads the lease file only if it can load /etc/config/dhcp, which comes with the DHCP servers.
+prepare_access_point() {
+    eval "${luci:?}"
+    ! is_dhcp_port_open || fail "it serves DHCP, so its lease file is not free for the names of other devices: switch its DHCP" \
+        "server off, or give it a copy of the names with --kind openwrt"
+    dir=$run conf='' records='' has_dhcp='' has_servers='' luci_settings='/etc/config/dhcp /etc/config'
 }
 
 # sshd_option NAME: its values for this login.
@@ -263,7 +280,7 @@ find_ssh_server() {
     [ -n "$server" ] || ! pidof dropbear >/dev/null || server=dropbear
     earlier_keys=$keys keys=~root/.ssh/authorized_keys
     [ "$server" = dropbear ] || find_sshd_keys
-    [ "$kind $server" != 'openwrt dropbear' ] || keys=/etc/dropbear/authorized_keys
+    [ "$kind" = dnsmasq ] || [ "$server" != dropbear ] || keys=/etc/dropbear/authorized_keys
     host_key=$(if [ "$server" = dropbear ]; then
         dropbearkey -y -f /etc/dropbear/dropbear_ed25519_host_key
     else
@@ -276,8 +293,17 @@ write_start_script() {
     # Before dnsmasq, which has 19, and before the flash is unmounted. procd calls `running` for each new service.
     printf '%s\n' '#!/bin/sh /etc/rc.common' START=18 STOP=89 EXTRA_COMMANDS=running 'running() { :; }' "start() { $home/receiver boot; }" \
         "stop() { $home/receiver shutdown; }" | put $start && chmod 755 $start &&
-        ln -sf ../init.d/$name $boot_link && ln -sf ../init.d/$name $shutdown_link &&
-        printf '%s\n' $home/ $start $boot_link $shutdown_link "$keys" $kept | put $kept
+        ln -sf ../init.d/$name $boot_link && ln -sf ../init.d/$name $shutdown_link
+}
+
+# keep_in_upgrades [PATH...]: lists these and our other files for a firmware upgrade.
+keep_in_upgrades() { printf '%s\n' $home/ "$@" "$keys" $kept | put $kept; }
+
+write_openwrt_files() {
+    case $kind in
+    openwrt) write_start_script && keep_in_upgrades $start $boot_link $shutdown_link ;;
+    access-point) keep_in_upgrades && { [ -e /etc/config/dhcp ] || { mkdir -p /etc/config && : >/etc/config/dhcp; }; } ;;
+    esac
 }
 
 # OpenWrt drops an option, or its jail lacks the file, unless that exists when dnsmasq starts.
@@ -323,11 +349,12 @@ remove_settings() {
 
 write_scripts() {
     printf '%s\n' "${setup:?}" | put $home/setup && printf '%s\n' "${disable:?}" | put $home/disable &&
+        printf '%s\n' "${luci:?}" | put $home/luci &&
         printf '%s\n' "${receiver:?}" | put $home/receiver && chmod 755 $home/receiver
 }
 
 write_files() {
-    for path in "$keys" "${keys%/*}" $conf; do
+    for path in "$keys" "${keys%/*}" $conf $luci_settings; do
         [ -e "$path" ] || case "$created " in *" $path "*) ;; *) created="$created $path" ;; esac
     done
     rm -f $run/rejected* $run/recorded
@@ -337,8 +364,7 @@ write_files() {
     mkdir -p $home $run "$dir" && touch $run/fresh && (umask 077 && mkdir -p "${keys%/*}") &&
         printf "%s='%s'\n" id "$$-$(date +%s)" kind "$kind" dir "$dir" keys "$keys" \
             conf "$conf" records "$records" created "$created" | put $home/settings &&
-        write_scripts &&
-        { [ "$kind" != openwrt ] || write_start_script; } && create_places && { [ -z "$is_new" ] || add_settings; } &&
+        write_scripts && write_openwrt_files && create_places && { [ -z "$is_new" ] || add_settings; } &&
         { [ "$earlier_keys" = "$keys" ] || ! grep -qs "$ours" "$earlier_keys" || remove_line "$earlier_keys"; } &&
         authorize "$1"
 }
@@ -353,22 +379,30 @@ replace_key() {
         { grep -qxF "$id" $home/settings || sed "s/^id=.*/$id/" $home/settings | put $home/settings; }
 }
 
-# install_receiver KIND PUBLIC_KEY [FORMER_KEY...]
+# install_receiver KIND PUBLIC_KEY [FORMER_KEY...]: with the KIND `openwrt,access-point`, the router decides.
 install_receiver() {
-    kind=dnsmasq
+    earlier_kind=$kind kind=dnsmasq
     [ ! -e /etc/openwrt_release ] || kind=openwrt
     [ "$(id -u)" = 0 ] || fail "this user is not root: log in as root"
     [ ! -e /etc/router-hosts/node.toml ] ||
         fail "it has a node, which writes the hosts itself: run \`router-hosts dns connect\` there"
-    [ "$1" = $kind ] || fail "it is of the kind $kind: use --kind $kind"
-    find_dnsmasq
+    case "$kind $1" in
+    'openwrt access-point') kind=access-point ;;
+    'openwrt openwrt,access-point') has_dnsmasq || kind=access-point ;;
+    *) [ "${1%,*}" = $kind ] || fail "it is of the kind $kind: use --kind $kind" ;;
+    esac
+    if [ $kind = access-point ]; then prepare_access_point; else find_dnsmasq; fi
     find_ssh_server
     free=$(df -k /etc | awk 'END { print $(NF - 2) }')
     [ "$free" -ge 96 ] || fail "its flash or disk is full: /etc has $free KiB free, and needs 96; delete files or packages there"
     is_new='' is_same_cluster='' old_key=$(grep -s "$ours" "$keys")
     shift
     for key; do case $old_key in *"$key"*) is_same_cluster=1 ;; esac; done
-    if ! has_settings; then
+    if [ "$earlier_kind $kind" = 'openwrt access-point' ]; then
+        # No node would keep that copy current.
+        sh $home/setup remove || exit
+        created=''
+    elif [ $kind != access-point ] && ! has_settings; then
         is_new=1 ranges=$(ranges)
         refuse_staged_changes
         # shellcheck disable=SC3013 # ash and dash have -nt
@@ -394,6 +428,8 @@ install_receiver() {
     [ -z "$old_key" ] || [ -n "$is_same_cluster" ] ||
         echo "warning: the router had the copy of another cluster, or of a router that was removed here; that copy is replaced"
     guard_aliases || echo "warning: procd has refused a trigger, so a CNAME in LuCI that the cluster has stops dnsmasq for seconds"
+    [ $kind != access-point ] || echo "kind: $kind"
+    [ ! -e $home/allow-edits ] || echo 'edits: allowed'
     echo "host key: $host_key"
 }
 
@@ -423,7 +459,10 @@ remove() {
         if [ -d "$path" ]; then rmdir "$path" 2>/dev/null; elif [ ! -s "$path" ]; then rm -f "$path"; fi
     done
     [ "$kind" != openwrt ] || ubus call service delete "{\"name\":\"$name\"}" 2>/dev/null
+    # A receiver of 0.10.0 has no such script, and has written no lease file.
+    installed_luci=$(cat $home/luci 2>/dev/null)
     rm -rf $home $run /var/lib/$name /tmp/hosts/$name /tmp/hosts/$name-leases || return
+    [ "$kind" = dnsmasq ] || [ -z "$installed_luci" ] || { eval "$installed_luci" && remove_devices; } || return
     # A dnsmasq that would not start again keeps running, and only misses the files.
     if [ -n "$must_restart" ] && pidof dnsmasq >/dev/null && test_dnsmasq >/dev/null; then
         restart_dnsmasq || fail_without_dns

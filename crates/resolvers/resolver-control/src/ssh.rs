@@ -1,9 +1,11 @@
 //! Reaches a router through one login of the user's own SSH client.
 
+mod known_hosts;
 pub mod receiver;
 pub mod reply;
 mod shell;
 
+pub use known_hosts::IN_OTHER_FILE;
 pub use shell::RouterShell;
 
 use identity::ssh::Client;
@@ -90,14 +92,9 @@ impl Destination {
             "host key mismatch",
             "Didn't validate host key",
         ]) {
-            let known = match port {
-                22 => address.to_string(),
-                _ => format!("'[{address}]:{port}'"),
-            };
-            let hint = format!(
-                "run the command on a terminal, and accept the key; after a reset of the router, first run `ssh-keygen -R \
-             {known}`, or delete that line in ~/.ssh/known_hosts (with sudo, in that of root)"
-            );
+            let hint = "run the command in a terminal, and accept the key; after a reset of the router, it offers to forget \
+                the old one"
+                .to_owned();
             (
                 format!("your SSH client does not trust the host key of {address}"),
                 hint,

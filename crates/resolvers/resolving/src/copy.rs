@@ -3,6 +3,7 @@
 //! `session` is the SSH client with the router's receiver behind it, and [`reply`] reads what that sends. The requests are
 //! described in `crates/resolvers/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
+mod devices;
 mod disabling;
 pub mod ipv6;
 mod key;
@@ -19,8 +20,8 @@ use crate::leases::{Leases, RouterLeases};
 use crate::reservations::{report, with_result};
 use crate::resolver::compare::Comparer;
 use cluster::Handles;
-use cluster::backoff::Backoff;
 use cluster::tasks::PartResult;
+use devices::DeviceFile;
 use disabling::{Disabler, Outcome};
 use dns::ShortNames;
 use dnsmasq::Switch;
@@ -35,8 +36,8 @@ use proto::cluster::RouterCopy;
 use proto::cluster::router_copy::Fault;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use reply::End;
-use session::{Failure, Login, Session};
+use reply::{End, LeaseFileUse};
+use session::{Failure, Login, Retry, Session};
 use source::RouterSource;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -106,8 +107,9 @@ impl Copier {
             hosts: None,
             rendered: None,
             disabler: Disabler::default(),
+            devices: DeviceFile::new(self, router),
         };
-        let (mut login, mut pause) = (None, Duration::ZERO);
+        let mut retry = Retry::default();
         loop {
             let began = Instant::now();
             let (readings, writer) = self.follower(router, following, comparer).unzip();
@@ -119,20 +121,10 @@ impl Copier {
             };
             let Err(failure) = tokio::select! {
                 biased;
-                ended = keeper.connect(&mut login, readings) => ended,
+                ended = keeper.connect(&mut retry.login, readings) => ended,
                 ended = writer => ended.map_err(Failure::from),
             };
-            // The client or its files may have been deleted.
-            login.take_if(|_| failure.fault == Fault::NoClient);
-            // The router logs each refused login.
-            let pauses = match failure.fault {
-                Fault::Unreachable => RETRY_PAUSES,
-                _ => REFUSED_PAUSES,
-            };
-            if began.elapsed() > STABLE_TIME {
-                pause = Duration::ZERO;
-            }
-            pause = pauses.after(pause);
+            let pause = retry.after(failure.fault, began);
             if !matches!(comparer.copied_records(), CopiedRecords::Lacking(_)) {
                 comparer.note_records(CopiedRecords::Unknown);
             }
@@ -222,6 +214,7 @@ struct Keeper<'a> {
     /// The last records and servers file.
     rendered: Option<Arc<records::Rendered>>,
     disabler: Disabler,
+    devices: DeviceFile<'a>,
 }
 
 /// A file for the router.
@@ -234,7 +227,7 @@ struct Offer {
 }
 
 impl Keeper<'_> {
-    /// One session. The files of `login` outlast it: the node may have them in flash.
+    /// One session.
     async fn connect(
         &mut self,
         login: &mut Option<Login>,
@@ -266,6 +259,7 @@ impl Keeper<'_> {
                     .await?;
                 readings.note(Arc::clone(&source.source)).await?;
             }
+            self.name_devices(&mut session, &state).await?;
             let has_settled_leases = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,
@@ -338,6 +332,22 @@ impl Keeper<'_> {
                 }
             }
         }
+    }
+
+    /// Gives a router that serves no DHCP the lease file for its LuCI. One that lacks memory for it still needs its hosts.
+    async fn name_devices(
+        &mut self,
+        session: &mut Session,
+        state: &reply::Reply,
+    ) -> Result<(), Failure> {
+        let mut count = None;
+        if state.lease_file == Some(LeaseFileUse::Free) {
+            let delivery = self.devices.deliver(session, state).await?;
+            count = delivery.refusal.is_none().then_some(delivery.count);
+        }
+        self.report
+            .send_if_modified(|copy| replace(&mut copy.devices, count) != count);
+        Ok(())
     }
 
     /// Has the router disable the entries with the `outdated` keys, and take the records that replace them.
@@ -633,9 +643,3 @@ const REMOVAL_TIME: Duration = Duration::from_secs(25);
 
 /// The least time between two files.
 const PAUSE: Duration = Duration::from_millis(100);
-
-const RETRY_PAUSES: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(2));
-const REFUSED_PAUSES: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(8));
-
-/// After a session that has lasted this long, the pauses begin anew.
-const STABLE_TIME: Duration = Duration::from_secs(15);

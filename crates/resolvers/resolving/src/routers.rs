@@ -3,13 +3,14 @@
 //! Every node of the site connects to the DNS port of each router every 2 s, and reports the result in its status. From
 //! these reports, `turn` decides which node looks after the router. That one runs the resolver check there, and keeps
 //! the copy current; `finding` makes one state of both. Each router has its own future, so none waits for another.
+//! An access point has no resolver to check: its state is that of its lease file.
 
 mod finding;
 mod turn;
 
 use crate::copy::{Copier, Following};
 use crate::resolver::compare::Comparer;
-use crate::resolver::{LIVENESS, Presence, ResolverCheck};
+use crate::resolver::{LIVENESS, NoAnswer, Presence, ResolverCheck};
 use cluster::tasks::PartResult;
 use finding::Finding;
 use futures::StreamExt as _;
@@ -26,7 +27,9 @@ use proto::cluster::{RouterCopy, RouterReport};
 use publish::Written;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::future::pending;
+use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -81,7 +84,13 @@ impl Routers {
         let mut begun = Vec::<(Arc<Router>, AbortHandle)>::new();
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
-            let mut rows = Vec::from_iter(state.projection.routers().into_iter().cloned());
+            let mut rows = Vec::from_iter(
+                state
+                    .projection
+                    .routers_and_access_points()
+                    .into_iter()
+                    .cloned(),
+            );
             drop(state);
             rows.retain(|row| row.site == self.comparer.site);
             for (row, handle) in begun.extract_if(.., |(row, _)| !rows.contains(row)) {
@@ -149,10 +158,10 @@ impl Routers {
             reach.send_replace(match self.obstacle(router) {
                 Some(barred) => barred,
                 None => {
-                    let reaches = presence
-                        .ask(&*self.comparer.network, router.address)
-                        .await
-                        .is_ok();
+                    let answer = presence.ask(&*self.comparer.network, router.address).await;
+                    let is_closed =
+                        matches!(answer, Err(NoAnswer::Connect(ErrorKind::ConnectionRefused)));
+                    let reaches = answer.is_ok() || (is_closed && router.is_access_point());
                     match last {
                         Way::Tried(reached, _) if reached == reaches => last,
                         _ => Way::Tried(reaches, began),
@@ -223,7 +232,7 @@ impl Routers {
             }
         }
         report.follows = Some(self.copier.follows(router));
-        (report.name, report.looks_after) = (router.name.clone(), check.is_some());
+        report.name.clone_from(&router.name);
         self.reports.send_modify(|all| {
             all.insert(router.name.clone(), Watched { report, check });
         });
@@ -236,6 +245,9 @@ impl Routers {
         reach: &Reach,
         following: Following,
     ) -> PartResult {
+        if router.is_access_point() {
+            match self.look_after_access_point(router, reach).await {}
+        }
         let state = watch::Sender::new(ResolverState::new(router.address));
         let (written, copy) = (watch::Sender::default(), watch::Sender::default());
         let comparer = self.comparer.for_router(router, state.clone());
@@ -269,6 +281,23 @@ impl Routers {
             ended = watch_names(&comparer, &written) => ended,
             ended = check.run() => Ok(ended?),
             ended = reports => ended,
+        }
+    }
+
+    async fn look_after_access_point(&self, access_point: &Router, reach: &Reach) -> Infallible {
+        let copy = watch::Sender::<RouterCopy>::default();
+        let reports = async {
+            let mut finding = Finding::new();
+            loop {
+                let found = finding.update_access_point(copy.borrow().clone());
+                self.report(access_point, reach, found, None);
+                sleep(TICK).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            never = self.copier.supply(access_point, &copy) => never,
+            never = reports => never,
         }
     }
 }

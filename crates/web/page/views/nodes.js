@@ -11,7 +11,7 @@ import { attempt, save } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
 import { Invitations, Invite } from './invitations.js';
 import { Picture } from './picture.js';
-import { Routers } from './routers.js';
+import { allRouters, Routers } from './routers.js';
 import { Copy } from './secret.js';
 
 /** @import { Member, Problem, Remedy, Status } from '../types.js' */
@@ -36,7 +36,7 @@ export default function Nodes({ view, path: [wanted] }) {
       ${!outage() && !pausedPair() && html`<${Problems} status=${status} />`}
       <${Picture} status=${status} />
       <div class="card"><${Table} columns=${['Node', ...(showsVotes() ? ['Role'] : []), 'Changes', 'Version', 'Memory', 'Disk write', 'Hosts', ...(hasLeases ? ['Leases'] : []), 'Certificate', '']} rows=${nodes.map((node) => facts(node, hasLeases))} /></div>
-      <${Routers} routers=${status.routers ?? []} />
+      <${Routers} routers=${allRouters(status)} />
       ${may('admin') && html`<${Invitations} />`}
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
     </section>`;

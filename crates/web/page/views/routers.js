@@ -12,27 +12,38 @@ import { Copy, Secret } from './secret.js';
 /** @import { Router, RouterSteps } from '../types.js' */
 /** @import { Tone } from '../ui.js' */
 
+/** The routers, and then the access points. @param {{ routers?: Router[], access_points?: Router[] } | null | undefined} status */
+export const allRouters = (status) => [...status?.routers ?? [], ...status?.access_points ?? []];
+
 /** @param {{ routers: Router[] }} props */
 export const Routers = ({ routers }) => (routers.length > 0 || may('admin')) && html`
-  <${Card} title="Routers" about=${routers.length ? 'They have no node. A node checks their answers.' : 'A router without a node can answer the names, too.'}
+  <${Card} title="Routers" about=${routers.length ? 'They have no node. A node checks what they get.' : 'A router without a node can answer the names, too.'}
     actions=${html`<${Action} needs="admin" icon="plus" onClick=${() => openDialog(html`<${NewRouter} />`)}>Add router<//>`}>
-    ${routers.length > 0 && html`<${Table} columns=${['Router', 'Kind', 'Gets', 'Checked by', 'DNS', '']} long="DNS" rows=${routers.map(facts)} />`}
+    ${routers.length > 0 && html`<${Table} columns=${['Router', 'Kind', 'Gets', 'Checked by', 'State', '']} long="State" rows=${routers.map(facts)} />`}
   <//>`;
 
 /** @param {Router} router */
 function facts(router) {
-  const { name, address, kind, site, domains, node, detail, copy } = router;
+  const { name, address, kind, site, node, detail, copy } = router;
   const place = [address !== name && address, site].filter(Boolean).join(', ');
-  const gets = COPIES.includes(kind) ? `A copy${copy?.leases ? `; sends ${count(copy.leases, 'lease')}` : ''}` : domains.join(', ');
   const remark = detail ? `it ${detail}` : copy?.warning;
-  const ask = () => openDialog(html`<${Removal} name=${name} />`);
+  const ask = () => openDialog(html`<${Removal} name=${name} kind=${kind} />`);
   const menu = may('admin') && html`
     <${Menu} label="Actions for ${name}">
-      <${Action} needs="admin" icon="info" onClick=${() => attempt(() => add({ address, kind, site: site ?? '' }).then(openDialog))}>${COPIES.includes(kind) ? 'Repair' : 'Show the settings'}<//>
+      <${Action} needs="admin" icon="info" onClick=${() => attempt(() => add({ address, kind, site: site ?? '' }).then(openDialog))}>${WITH_RECEIVER.includes(kind) ? 'Repair' : 'Show the settings'}<//>
       <${Action} needs="admin" icon="trash" onClick=${ask}>Remove<//>
     <//>`;
   const dns = html`<div><${RouterState} router=${router} />${remark && html`<p><small><${Prose} text=${remark} /></small></p>`}</div>`;
-  return { key: name, cells: [html`<span>${name}</span>${place && html` <small>${place}</small>`}`, KINDS[kind] ?? kind, gets, node ?? 'No node', dns, menu] };
+  return { key: name, cells: [html`<span>${name}</span>${place && html` <small>${place}</small>`}`, KINDS[kind] ?? kind, gets(router), node ?? 'No node', dns, menu] };
+}
+
+/** @param {Router} router */
+function gets({ kind, domains, copy }) {
+  const devices = copy?.devices === undefined ? 'devices' : count(copy.devices, 'device');
+  if (kind === 'access-point') return `Names of ${devices}, for LuCI`;
+  if (!WITH_RECEIVER.includes(kind)) return domains.join(', ');
+  if (copy?.devices !== undefined) return `A copy; names of ${devices}, for LuCI`;
+  return copy?.leases ? `A copy; sends ${count(copy.leases, 'lease')}` : 'A copy';
 }
 
 /** @param {{ router: Router }} props */
@@ -41,19 +52,19 @@ export const RouterState = ({ router }) => html`<${State} tone=${router.is_check
 function NewRouter() {
   const form = useForm({ kind: 'openwrt', address: '', name: '', site: '', domains: '' }, { ROUTER_EXISTS: 'name' });
   const { kind, address, name, site, domains } = form.values;
-  const [isCopy, isStored] = [COPIES.includes(kind), kind !== 'fritzbox'];
+  const [hasReceiver, isStored] = [WITH_RECEIVER.includes(kind), kind !== 'fritzbox'];
   const hasSites = state.status?.nodes.some((node) => node.site);
   const onSubmit = () => add({
     kind, address: address.trim(), name: name.trim() || undefined, site: site.trim() || undefined,
-    domains: isCopy ? [] : domains.split(/[\s,]+/).filter(Boolean),
+    domains: hasReceiver ? [] : domains.split(/[\s,]+/).filter(Boolean),
   }).then((result) => (form.close(), openDialog(result)));
   return html`
-    <${Dialog} title="Add router" action=${isCopy ? 'Show the command' : isStored ? 'Add and show the settings' : 'Show the setting'} form=${form} onSubmit=${onSubmit}>
+    <${Dialog} title="Add router" action=${hasReceiver ? 'Show the command' : isStored ? 'Add and show the settings' : 'Show the setting'} form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="kind" label="Kind" options=${Object.entries(KINDS)} />
       ${isStored && html`
         <${Field} form=${form} name="address" label="Address" mono placeholder="192.168.1.1" />
         <${Field} form=${form} name="name" label="Name" optional />`}
-      ${isStored && !isCopy && html`<${Field} form=${form} name="domains" label="Domains" optional mono help="By default the private ones that have names." />`}
+      ${isStored && !hasReceiver && html`<${Field} form=${form} name="domains" label="Domains" optional mono help="By default the private ones that have names." />`}
       ${hasSites && html`<${Field} form=${form} name="site" label="Site" optional help="By default that of this node." />`}
     <//>`;
 }
@@ -61,21 +72,22 @@ function NewRouter() {
 /** Stores a router, and returns the dialog with its settings, or with the command for one that needs SSH. @param {{ address: string, kind: string, name?: string, site?: string, domains?: string[] }} body */
 async function add(body) {
   const { address, kind, name, site } = body;
-  if (!COPIES.includes(kind)) return stepsDialog(`Settings for ${KINDS[kind] ?? kind}`, await change('Router added', '/routers', { method: 'POST', body, once: true, ifLost: 'its menu shows the settings' }));
+  if (!WITH_RECEIVER.includes(kind)) return stepsDialog(`Settings for ${KINDS[kind] ?? kind}`, await change('Router added', '/routers', { method: 'POST', body, once: true, ifLost: 'its menu shows the settings' }));
   const words = ['router-hosts', 'router', 'add', address || 'ADDRESS', '--kind', kind, ...(name ? ['--name', name] : []), ...(site ? ['--site', site] : [])];
   const command = words.map((word) => (/^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
   return html`<${Secret} title="Command for ${KINDS[kind]}" text=${command}>Run this on a machine of the cluster, as root. It logs in to the router once with SSH, and asks for its password.<//>`;
 }
 
-/** @param {{ name: string }} props */
-function Removal({ name }) {
+/** @param {{ name: string, kind: string }} props */
+function Removal({ name, kind }) {
   const form = useForm({});
   async function onSubmit() {
     const removed = await save(`${name} removed`, url`/routers/${name}`, { method: 'DELETE', once: true, ifLost: 'delete the settings of router-hosts on the router, if it has any' });
     form.close();
     if (removed.steps.length) openDialog(stepsDialog(`Left to do on ${name}`, removed));
   }
-  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" gone=${!state.status?.routers?.some((router) => router.name === name) && name} form=${form} onSubmit=${onSubmit}><p>Devices that ask this router lose the names of the cluster.</p><//>`;
+  const loss = kind === 'access-point' ? 'Its LuCI loses the names of devices.' : 'Devices that ask this router lose the names of the cluster.';
+  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" gone=${!allRouters(state.status).some((router) => router.name === name) && name} form=${form} onSubmit=${onSubmit}><p>${loss}</p><//>`;
 }
 
 /** @param {string} title @param {RouterSteps} report */
@@ -87,9 +99,9 @@ const stepsDialog = (title, { steps, warnings = [] }) => html`
 
 /** @type {Record<string, string>} */
 export const KINDS = {
-  openwrt: 'OpenWrt', dnsmasq: 'Linux with dnsmasq', opnsense: 'OPNsense', pfsense: 'pfSense', unifi: 'UniFi', routeros: 'RouterOS',
+  openwrt: 'OpenWrt', 'access-point': 'OpenWrt access point', dnsmasq: 'Linux with dnsmasq', opnsense: 'OPNsense', pfsense: 'pfSense', unifi: 'UniFi', routeros: 'RouterOS',
   fritzbox: 'FRITZ!Box', other: 'Other router',
 };
-const COPIES = ['openwrt', 'dnsmasq'];
+const WITH_RECEIVER = ['openwrt', 'access-point', 'dnsmasq'];
 /** @type {Record<string, Tone>} */
 const TONES = { right: 'ok', wrong: 'bad', silent: 'bad' };

@@ -15,7 +15,7 @@ use utoipa::ToSchema;
     responses((status = 200, description = "As `router list`.", body = Routers)))]
 pub(crate) async fn list_routers(mut call: Call, _: Query<NoOptions>) -> Result<Reply, ApiError> {
     let status = call.client.status_without_hashes().await?;
-    Ok(Reply::json(&Routers(status.routers)))
+    Ok(Reply::json(&Routers(status.routers_and_access_points())))
 }
 
 /// A router that needs no SSH.
@@ -57,7 +57,7 @@ pub(crate) async fn add_router(
                 .await?,
         ));
     }
-    if RouterKind::parse(&kind).is_some_and(RouterKind::is_copy) {
+    if RouterKind::parse(&kind).is_some_and(RouterKind::has_receiver) {
         return Err(ApiError::invalid(format!(
             "a router of the kind {kind} needs your SSH login: run `router-hosts router add ADDRESS --kind {kind}`"
         )).at("kind", None));

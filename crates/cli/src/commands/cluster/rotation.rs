@@ -85,9 +85,11 @@ pub(super) async fn remove_stolen(
 
 /// Names the routers that keep their key, because a member has version 0.10.0.
 fn note_unreplaced_keys(status: &Result<Status, Failure>, after: &Rotation, output: &Output) {
-    let routers = status.iter().flat_map(|status| &status.routers);
-    let copies =
-        routers.filter(|router| RouterKind::parse(&router.kind).is_some_and(RouterKind::is_copy));
+    let routers = status
+        .iter()
+        .flat_map(|status| status.answer.routers_and_access_points());
+    let copies = routers
+        .filter(|router| RouterKind::parse(&router.kind).is_some_and(RouterKind::has_receiver));
     for name in copies.map(|router| &router.name) {
         if !after.renewed_routers.contains(name) && !after.pending_routers.contains(name) {
             output.warn([format!(

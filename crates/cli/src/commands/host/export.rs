@@ -56,7 +56,7 @@ async fn all_as_json(
     if !output.is_quiet() {
         // The export is already written, so an error is only a message.
         match client.status_without_hashes().await {
-            Ok(status) if status.routers.is_empty() => {}
+            Ok(status) if status.routers.is_empty() && status.access_points.is_empty() => {}
             Ok(_) => {
                 output.note("an export has no routers: `router-hosts backup create` saves them")
             }

@@ -2,6 +2,8 @@
 
 use crate::args::router::Add;
 use client::Client;
+use client::router::kind_of_copy;
+use hosts::trust::RouterKind;
 use proto::convert::router_address;
 use reports::existing::{Existing, Unchanged};
 use reports::failure::Failure;
@@ -16,19 +18,25 @@ pub(super) async fn find(
     wanted: &Add,
     client: &mut Client,
 ) -> Result<Option<Unchanged<RouterAdded>>, Failure> {
-    let routers = client.status_without_hashes().await?.answer.routers;
+    let status = client.status_without_hashes().await?.answer;
     let address = router_address(&wanted.address);
-    let Some(found) = routers
-        .into_iter()
+    let Some(found) = status
+        .routers_and_access_points()
         .find(|router| router_address(&router.address) == address)
+        .cloned()
     else {
         return Ok(None);
     };
-    let is_copy = super::kind_of_copy(&found).is_some();
+    let is_copy = kind_of_copy(&found).is_some();
+    let is_access_point = found.is_access_point();
     let is_installed = !found.host_key.is_empty();
 
     let mut existing = Existing::new(format!("the router {}", found.name));
-    existing.compare("kind", [&found.kind], [&wanted.kind]);
+    // `--kind openwrt` adds an access point, too.
+    let is_openwrt = RouterKind::parse(&wanted.kind) == Some(RouterKind::OpenWrt);
+    if !(is_access_point && is_openwrt) {
+        existing.compare("kind", [&found.kind], [&wanted.kind]);
+    }
     for (field, stored, given) in [
         ("name", &found.name, &wanted.name),
         ("site", &found.site, &wanted.site),
@@ -67,7 +75,7 @@ pub(super) async fn find(
         ..RouterAdded::default()
     };
     let unchanged = existing.unchanged(report, "omit --if-not-exists to change the router")?;
-    if is_copy && !is_installed {
+    if (is_copy || is_access_point) && !is_installed {
         return Ok(None);
     }
     Ok((answers || wanted.no_wait || wanted.print).then_some(unchanged))

@@ -95,6 +95,7 @@ impl ClusterService for Service {
             announced_dns: Vec::new(),
             moves_if_alone: Vec::new(),
             routers: Vec::new(),
+            access_points: Vec::new(),
             destinations: Vec::new(),
             overview: None,
             usable_format: 0,

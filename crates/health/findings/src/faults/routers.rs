@@ -1,4 +1,4 @@
-//! The faults of routers. A router has one alarm, whatever its fault is.
+//! The faults of routers. A router has one alarm, whatever its fault is. An access point has only a warning.
 //!
 //! No remedy is a command alone: `router add` asks for a password, or prints settings that the user must enter.
 
@@ -20,6 +20,14 @@ pub enum RouterFault {
     Silent { detail: String },
     /// No node can look after the router.
     Unattended { detail: String, lack: Lack },
+    /// The lease file of an access point cannot be written.
+    AccessPointStale {
+        detail: String,
+        row: Row,
+        broken: Broken,
+    },
+    /// No node can look after an access point.
+    AccessPointUnattended { detail: String, lack: Lack },
     /// The router answers `names` otherwise than the cluster.
     NamesDiffer {
         /// Whether devices get wrong answers.
@@ -63,6 +71,12 @@ pub enum Broken {
     HostKey,
     /// The `node` that looks after it cannot reach its SSH server.
     Ssh { node: String, port: u32 },
+    /// The same for an access point, which may also be off.
+    Link { node: String, port: u32 },
+    /// The lease file of an access point belongs to its DHCP server.
+    Dhcp,
+    /// The lease file of an access point is in flash.
+    Flash,
     /// The copy does not fit.
     Space,
     /// Another part of the copy.
@@ -97,12 +111,24 @@ impl RouterFault {
             .capitalized()
             .about(router)
         };
+        let stale = |detail: &str, remedy: String| {
+            let fact = format!("the access point {router} {detail}");
+            Code::AccessPointStale
+                .remarks(fact, Remedy::ByHand(remedy))
+                .advised(": ")
+        };
         match self {
+            Self::AccessPointStale {
+                detail,
+                row,
+                broken,
+            } => stale(detail, broken.remedy(router, row)),
+            Self::AccessPointUnattended { detail, lack } => stale(detail, lack.remedy().to_owned()),
             Self::Wrong {
                 detail,
                 row,
                 broken,
-            } => failing(Code::RouterWrong, detail, broken.remedy(row)),
+            } => failing(Code::RouterWrong, detail, broken.remedy(router, row)),
             Self::Silent { detail } => {
                 let remedy = format!(
                     "check its power, its link, and that its resolver runs and answers over UDP; if it is gone, run `{}`",
@@ -111,21 +137,11 @@ impl RouterFault {
                 failing(Code::RouterSilent, detail, remedy)
             }
             Self::Unattended { detail, lack } => {
-                let (remedy, silent) = match lack {
-                    Lack::Permission => (
-                        "add its address there in the configuration of a node, and restart that node",
-                        None,
-                    ),
-                    Lack::SshClient => (
-                        "install ssh or dbclient on the machine of a node of its site",
-                        None,
-                    ),
-                    Lack::Node { silent } => (
-                        "start such a node, or remove the router and add it with the site of a node",
-                        silent.as_deref(),
-                    ),
+                let silent = match lack {
+                    Lack::Permission | Lack::SshClient => None,
+                    Lack::Node { silent } => silent.as_deref(),
                 };
-                failing(Code::RouterUnattended, detail, remedy.to_owned())
+                failing(Code::RouterUnattended, detail, lack.remedy().to_owned())
                     .following(AlarmKind::NodeSilent, silent)
             }
             Self::NamesDiffer {
@@ -192,9 +208,24 @@ pub fn add_command(router: &Router, domain: Option<&str>) -> String {
     command(&words)
 }
 
+impl Lack {
+    const fn remedy(&self) -> &'static str {
+        match self {
+            Self::Permission => {
+                "add its address there in the configuration of a node, and restart that node"
+            }
+            Self::SshClient => "install ssh or dbclient on the machine of a node of its site",
+            Self::Node { .. } => {
+                "start such a node, or remove the router and add it with the site of a node"
+            }
+        }
+    }
+}
+
 impl Broken {
     fn remedy(
         &self,
+        router: &str,
         Row {
             address,
             kind,
@@ -206,10 +237,14 @@ impl Broken {
             words.extend(["--site", site]);
         }
         let add = command(&words);
+        let remove = command(&["router", "remove", router]);
         match self {
-            Self::HostKey => format!(
-                "if you have reset or replaced it, run `ssh-keygen -R {address}` to forget its old key, and then `{add}`"
+            Self::HostKey => format!("if you have reset or replaced it, run `{add}` in a terminal"),
+            Self::Link { node, port } => format!(
+                "check its power, its link, and that {node} reaches its SSH port {port}; if it is gone, run `{remove}`"
             ),
+            Self::Dhcp => format!("switch its DHCP server off, or run `{remove}`"),
+            Self::Flash => "delete the `leasefile` option in its /etc/config/dhcp".to_owned(),
             Self::Ssh { node, port } => {
                 format!("start its SSH server, and let {node} reach its port {port}")
             }

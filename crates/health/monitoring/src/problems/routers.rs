@@ -20,11 +20,7 @@ pub(super) fn failing(survey: &Survey, router: &Router) -> Option<Finding> {
     let fault = match report.state() {
         State::Wrong => RouterFault::Wrong {
             detail,
-            row: Row {
-                address: router.address.clone(),
-                kind: router.kind.clone(),
-                site: router.site.clone(),
-            },
+            row: row(router),
             broken: broken(router, report),
         },
         State::Silent => RouterFault::Silent { detail },
@@ -36,10 +32,44 @@ pub(super) fn failing(survey: &Survey, router: &Router) -> Option<Finding> {
     Some(SubjectKind::Router.named(&router.name).has(fault))
 }
 
+/// The access point gets no lease file. That costs no device an answer.
+pub(super) fn stale(survey: &Survey, access_point: &Router) -> Option<Finding> {
+    if !is_failing(access_point) {
+        return None;
+    }
+    let report = access_point.report.as_ref()?;
+    let detail = report.detail.clone();
+    let fault = if report.is_unattended {
+        let lack = lack(survey, access_point, report);
+        RouterFault::AccessPointUnattended { detail, lack }
+    } else {
+        RouterFault::AccessPointStale {
+            detail,
+            row: row(access_point),
+            broken: broken(access_point, report),
+        }
+    };
+    Some(SubjectKind::Router.named(&access_point.name).has(fault))
+}
+
+fn row(router: &Router) -> Row {
+    Row {
+        address: router.address.clone(),
+        kind: router.kind.clone(),
+        site: router.site.clone(),
+    }
+}
+
 fn broken(router: &Router, report: &RouterReport) -> Broken {
     let is_secondary = RouterKind::parse(&router.kind).is_some_and(RouterKind::is_secondary);
     match report.copy.as_ref().map(|copy| copy.fault()) {
         Some(Fault::HostKeyChanged) => Broken::HostKey,
+        Some(Fault::ServesDhcp) => Broken::Dhcp,
+        Some(Fault::LeasesInFlash) => Broken::Flash,
+        Some(Fault::Unreachable) if router.is_access_point() => Broken::Link {
+            node: router.node.clone(),
+            port: router.ssh_port,
+        },
         Some(Fault::Unreachable) => Broken::Ssh {
             node: router.node.clone(),
             port: router.ssh_port,

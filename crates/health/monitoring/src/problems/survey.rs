@@ -67,6 +67,7 @@ pub(crate) struct Survey {
     pub(crate) machines: Vec<Machine>,
     /// The routers, each with the report of its node.
     pub(crate) routers: Vec<Router>,
+    pub(crate) access_points: Vec<Router>,
     /// The result of the last probe of each site's network.
     pub(crate) announced_dns: Vec<AnnouncedDns>,
     /// The number of enabled hosts of each site.
@@ -144,6 +145,9 @@ impl Survey {
                 .iter()
                 .filter_map(|it| routers::failing(self, it)),
         );
+        for access_point in &self.access_points {
+            all.extend(routers::stale(self, access_point));
+        }
         for router in &self.routers {
             all.extend(routers::differences(self, router));
         }

@@ -90,7 +90,7 @@ impl ClusterApi {
         let mut applied = self.enrolment.reads.follow();
         loop {
             let state = Arc::clone(&applied.borrow_and_update());
-            let mut routers = state.projection.routers();
+            let mut routers = state.projection.routers_and_access_points();
             routers.retain(|router| names.contains(&router.name) && router.has_former_key());
             // No node logs in to a router without a host key.
             let mut logins = routers.iter().flat_map(|router| &router.login);

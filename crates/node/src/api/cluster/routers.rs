@@ -71,13 +71,14 @@ impl ClusterApi {
             .view_reaching(&call.metadata, Consistency::Local, Some(revision));
         let hosts = &view.await?.projection;
         let stored = hosts
-            .routers()
+            .routers_and_access_points()
             .into_iter()
             .find(|it| it.name == router.name);
         let stored = stored.ok_or_else(|| Status::aborted("the router was removed meanwhile"))?;
-        let warnings = match stored.kind.is_copy() {
-            true => Vec::new(),
-            false => warnings::find(&*self.routers.network, stored, &omitted, hosts).await,
+        let warnings = if stored.kind.has_receiver() {
+            Vec::new()
+        } else {
+            warnings::find(&*self.routers.network, stored, &omitted, hosts).await
         };
         let keys = stored.login.iter().flat_map(RouterLogin::keys);
         let mut public_keys = keys.map(|key| key.public().to_vec().into());
@@ -100,15 +101,17 @@ impl ClusterApi {
             .hosts
             .view_reaching(&call.metadata, Consistency::Linearizable, None);
         let hosts = &view.await?.projection;
-        let Some(router) = hosts.routers().into_iter().find(|it| it.name == name) else {
+        let rows = hosts.routers_and_access_points();
+        let Some(router) = rows.into_iter().find(|row| row.name == name) else {
             let left_because = "was removed by another request".to_owned();
             return Ok(self
                 .hosts
                 .respond_at(RemoveRouterResponse { left_because }, hosts.revision()));
         };
-        let response = match router.kind.is_copy() {
-            true => self.uninstall(router).await,
-            false => RemoveRouterResponse::default(),
+        let response = if router.kind.has_receiver() {
+            self.uninstall(router).await
+        } else {
+            RemoveRouterResponse::default()
         };
         let command = Command::Trust(TrustCommand::Configure(router.removal()));
         let answer = self.hosts.write(&call, command).await?;
@@ -117,8 +120,11 @@ impl ClusterApi {
 
     /// Has the node that looks after `router` delete the receiver, or else this node.
     async fn uninstall(&self, router: &Router) -> RemoveRouterResponse {
-        let routers = self.cluster.status(false).await.routers;
-        let listed = routers.into_iter().find(|it| it.name == router.name);
+        let status = self.cluster.status(false).await;
+        let listed = status
+            .routers_and_access_points()
+            .find(|row| row.name == router.name)
+            .cloned();
         let Some(other) = listed.filter(|it| ![0, self.handles.id].contains(&it.node_id)) else {
             return self.routers.uninstall(router).await;
         };

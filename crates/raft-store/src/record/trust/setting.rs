@@ -8,7 +8,7 @@ use hosts::trust::{
 
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
-use crate::record::{MACHINES, ROUTER_KEYS, ROUTERS, SETTINGS, UPSTREAM_SERVERS};
+use crate::record::{ACCESS_POINTS, MACHINES, ROUTER_KEYS, ROUTERS, SETTINGS, UPSTREAM_SERVERS};
 
 /// The oldest format that supports a change of a setting.
 pub(crate) fn setting_format(change: &SettingChange) -> u32 {
@@ -17,6 +17,7 @@ pub(crate) fn setting_format(change: &SettingChange) -> u32 {
         SettingChange::Put(Setting::Destination(it)) if it.summary => MACHINES,
         SettingChange::Put(Setting::Machine(row)) if !row.upstream.is_empty() => UPSTREAM_SERVERS,
         SettingChange::Put(Setting::Router(router)) if router.has_former_key() => ROUTER_KEYS,
+        SettingChange::Put(Setting::Router(router)) if router.is_access_point() => ACCESS_POINTS,
         _ if change.changed().is_machine() => MACHINES,
         _ if change.changed().is_router() => ROUTERS,
         _ => SETTINGS,
@@ -86,6 +87,7 @@ numbers! {
         5 UniFi,
         6 RouterOs,
         7 Other,
+        8 AccessPoint,
     }
 }
 

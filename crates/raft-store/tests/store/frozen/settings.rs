@@ -182,15 +182,15 @@ fn rejections_of_settings_and_a_new_pinned_key_keep_their_bytes() {
 }
 
 #[test]
-fn routers_keep_their_bytes_and_need_format_15() {
+fn routers_keep_their_bytes_and_need_format_15_or_as_access_points_18() {
     for kind in RouterKind::ALL {
         let router = Router {
             name: "gate".into(),
             address: "192.168.1.1:53".parse().unwrap(),
             kind,
             site: hosts::failover::Site::parse("berlin").ok(),
-            domains: Vec::from_iter((!kind.is_copy()).then(|| "lan".into())),
-            login: kind.is_copy().then(|| RouterLogin {
+            domains: Vec::from_iter((!kind.has_receiver()).then(|| "lan".into())),
+            login: kind.has_receiver().then(|| RouterLogin {
                 port: 2222,
                 user: "pi".into(),
                 host_key: "ssh-ed25519 AAAA".into(),
@@ -204,11 +204,19 @@ fn routers_keep_their_bytes_and_need_format_15() {
         frozen(&format!("row_trust_router_{kind}"), &row, encode, decode);
         // `frozen` compares the debug output, which hides the key.
         assert_eq!(decode(&encode(&row)).unwrap(), row);
-        for one in [SettingChange::Put(setting), removal] {
+        let first = if kind == RouterKind::AccessPoint {
+            18
+        } else {
+            15
+        };
+        for (one, format) in [(SettingChange::Put(setting), first), (removal, 15)] {
             let command = Command::Trust(TrustCommand::Configure(one.clone()));
-            assert_eq!(record::command_format(&command), 15);
+            assert_eq!(record::command_format(&command), format);
             let events = vec![Event::Trust(TrustEvent::Configured(one))];
-            assert_eq!(record::change_format(&Change { events, ..change() }), 15);
+            assert_eq!(
+                record::change_format(&Change { events, ..change() }),
+                format
+            );
         }
     }
     for (name, rejection) in [

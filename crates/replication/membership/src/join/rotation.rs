@@ -83,7 +83,7 @@ impl Enrolment {
         deadline: Instant,
     ) -> Result<Vec<String>, EnrolError> {
         let view = self.reads.linearizable(deadline).await?;
-        let routers = view.projection.routers().into_iter();
+        let routers = view.projection.routers_and_access_points().into_iter();
         let copies = routers.filter(|router| router.login.is_some());
         let names = Vec::from_iter(copies.map(|router| router.name.clone()));
         drop(view);

@@ -17,7 +17,7 @@ pub struct Reply {
     pub time: Option<u32>,
     /// The SHA-256 of each file that it has, in hexadecimal digits.
     pub sums: Vec<String>,
-    /// The domain in which it answers its own leases.
+    /// The domain in which it answers its own leases, if it has only one.
     pub domain: String,
     /// Whether its last write to flash has failed.
     pub is_unsaved: bool,
@@ -25,6 +25,8 @@ pub struct Reply {
     pub routes: String,
     /// Its lease file.
     pub leases: String,
+    /// Whether it takes a lease file for LuCI; `None` if no LuCI would read one.
+    pub lease_file: Option<LeaseFileUse>,
     /// Its ranges and its own reservations; empty unless it serves DHCP.
     pub dhcp: String,
     /// Whether its dnsmasq reads the reservations of the cluster.
@@ -61,6 +63,17 @@ pub struct Reply {
     pub(super) own_hosts: OwnHosts,
     pub(super) listing: Listing,
     pub end: End,
+}
+
+/// Who has the lease file that LuCI reads.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum LeaseFileUse {
+    /// The cluster may write it.
+    Free,
+    /// The router serves DHCP.
+    Dhcp,
+    /// Each write would wear the flash.
+    Flash,
 }
 
 /// The last line of a reply. Its texts are [`printable`].
@@ -148,6 +161,9 @@ impl Reply {
             ("unsaved", _) => self.is_unsaved = true,
             ("route", route) => self.routes.extend([route, "\n"]),
             ("lease", lease) => self.leases.extend([lease, "\n"]),
+            ("devices", "free") => self.lease_file = Some(LeaseFileUse::Free),
+            ("devices", "dhcp") => self.lease_file = Some(LeaseFileUse::Dhcp),
+            ("devices", "flash") => self.lease_file = Some(LeaseFileUse::Flash),
             ("reserves", _) => self.reserves = true,
             ("restart", _) => self.needs_restart = true,
             ("same", "") => self.is_same = true,

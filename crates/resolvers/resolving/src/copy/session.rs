@@ -4,6 +4,7 @@
 //! file as long as it may be needed, and never in an argument.
 
 use super::reply::{self, End, Reply, printable};
+use cluster::backoff::Backoff;
 use hosts::trust::RouterLogin;
 use identity::ssh::Client;
 use proto::cluster::router_copy::Fault;
@@ -20,7 +21,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command};
 use tokio::task::JoinError;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// Why a session has ended, or has not begun.
 #[derive(Clone)]
@@ -205,6 +206,34 @@ impl Drop for Home {
     }
 }
 
+/// What outlasts the sessions with one router.
+#[derive(Default)]
+pub(super) struct Retry {
+    /// The node may have its files in flash, so they are written only once.
+    pub(super) login: Option<Login>,
+    pause: Duration,
+}
+
+impl Retry {
+    /// The pause after a session that `began` then, and has ended with `fault`.
+    pub(super) fn after(&mut self, fault: Fault, began: Instant) -> Duration {
+        // The client or its files may have been deleted.
+        if fault == Fault::NoClient {
+            self.login = None;
+        }
+        // The router logs each refused login.
+        let pauses = match fault {
+            Fault::Unreachable => RETRY_PAUSES,
+            _ => REFUSED_PAUSES,
+        };
+        if began.elapsed() > STABLE_TIME {
+            self.pause = Duration::ZERO;
+        }
+        self.pause = pauses.after(self.pause);
+        self.pause
+    }
+}
+
 /// An open session. Dropping it kills the client.
 pub(super) struct Session {
     _client: Child,
@@ -332,3 +361,9 @@ const BYTES_PER_SECOND_MIN: u64 = 64 << 10;
 const EXIT_TIME: Duration = Duration::from_secs(1);
 
 const SAID_BYTES_MAX: usize = 2048;
+
+const RETRY_PAUSES: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(2));
+const REFUSED_PAUSES: Backoff = Backoff::new(Duration::from_millis(250), Duration::from_secs(8));
+
+/// After a session that has lasted this long, the pauses begin anew.
+const STABLE_TIME: Duration = Duration::from_secs(15);

@@ -35,8 +35,7 @@ impl Finding {
         relays: bool,
     ) -> RouterReport {
         let fault = copy.as_ref().filter(|it| it.fault() != Fault::None);
-        self.faulty = fault.map(|_| self.faulty.unwrap_or_else(Instant::now));
-        let has_lasted = self.faulty.is_some_and(|it| it.elapsed() >= FAULT_TIME);
+        let has_lasted = self.has_lasting_fault(fault.is_some());
         let has_host = check.answered_host.is_some();
         // Right answers can be those of an old copy, so the first ones count only with a session that works.
         let works = |it: &RouterCopy| fault.is_none() && (it.revision > 0 || !has_host);
@@ -64,19 +63,52 @@ impl Finding {
                 "was not asked: the cluster has no host for it",
             ),
         };
-        if state != self.state.0 {
-            self.state = (state, Instant::now());
-        }
+        let report = self.enter(state, detail);
         let host = check.answered_host.iter();
         RouterReport {
-            state: state.into(),
-            detail: detail.to_owned(),
-            seconds: self.state.1.elapsed().as_secs(),
             answered_revision: answered.unwrap_or_default().get(),
             answered_host: host.map(|it| it.as_str()).collect(),
             differences: check.differences.clone(),
             is_checking: check.is_checking || check.is_asking_all || check.is_confirming,
             copy,
+            ..report
+        }
+    }
+
+    /// An access point is right once it has shown the newest lease file.
+    pub(super) fn update_access_point(&mut self, copy: RouterCopy) -> RouterReport {
+        let fault = copy.fault();
+        let has_lasted = self.has_lasting_fault(fault != Fault::None);
+        let has_file = fault == Fault::None && copy.revision > 0;
+        let report = match fault {
+            Fault::Unreachable if has_lasted => self.enter(State::Silent, &copy.detail),
+            _ if has_lasted => self.enter(State::Wrong, &copy.detail),
+            _ if has_file || self.state.0 == State::Right => self.enter(State::Right, ""),
+            _ => self.enter(State::Unchecked, "is being checked"),
+        };
+        RouterReport {
+            answered_revision: copy.revision,
+            copy: Some(copy),
+            ..report
+        }
+    }
+
+    fn has_lasting_fault(&mut self, has_fault: bool) -> bool {
+        self.faulty = has_fault.then(|| self.faulty.unwrap_or_else(Instant::now));
+        self.faulty
+            .is_some_and(|since| since.elapsed() >= FAULT_TIME)
+    }
+
+    /// Notes the present state, and returns the report with it.
+    fn enter(&mut self, state: State, detail: &str) -> RouterReport {
+        if state != self.state.0 {
+            self.state = (state, Instant::now());
+        }
+        RouterReport {
+            state: state.into(),
+            detail: detail.to_owned(),
+            seconds: self.state.1.elapsed().as_secs(),
+            looks_after: true,
             ..RouterReport::default()
         }
     }

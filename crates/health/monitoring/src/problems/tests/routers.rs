@@ -34,9 +34,31 @@ pub(super) const ROWS: &[Row] = &[
             });
         },
         verdict: "degraded",
-        explanation: "the router hall has another host key: if you have reset or replaced it, run `ssh-keygen -R 10.0.0.1` to forget \
-            its old key, and then `router-hosts router add 10.0.0.1 --kind openwrt`",
+        explanation: "the router hall has another host key: if you have reset or replaced it, run \
+            `router-hosts router add 10.0.0.1 --kind openwrt` in a terminal",
         alarms: &["ROUTER by Leader"],
+    },
+    Row {
+        code: Code::AccessPointStale,
+        cause: |s| stale(s, Fault::Unreachable, "does not reply over SSH within 10 s"),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the access point hall does not reply over SSH within 10 s: check its power, its link, \
+            and that n2 reaches its SSH port 22; if it is gone, run `router-hosts router remove hall`",
+        alarms: &[],
+    },
+    Row {
+        code: Code::AccessPointStale,
+        cause: |s| {
+            stale(
+                s,
+                Fault::ServesDhcp,
+                "serves DHCP, so it gets no names of other devices",
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the access point hall serves DHCP, so it gets no names of other devices: switch its \
+            DHCP server off, or run `router-hosts router remove hall`",
+        alarms: &[],
     },
     Row {
         code: Code::RouterSilent,
@@ -258,6 +280,16 @@ fn found(survey: &mut Survey, state: State, detail: &str) {
         ..RouterReport::default()
     }];
     survey_router(survey);
+}
+
+/// The same for an access point with this fault.
+fn stale(survey: &mut Survey, fault: Fault, detail: &str) {
+    found(survey, State::Wrong, detail);
+    copy(survey).set_fault(fault);
+    let mut access_point = survey.routers.remove(0);
+    access_point.kind = RouterKind::AccessPoint.to_string();
+    access_point.ssh_port = 22;
+    survey.access_points.push(access_point);
 }
 
 /// The router has tv.lan, and the resolver of n1 has no entry.

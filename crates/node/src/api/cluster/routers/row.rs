@@ -48,7 +48,13 @@ pub(super) fn from_request(
         )
     })?;
     let (site, old) = place(address, site, hosts, status)?;
-    if let Some(old) = old.filter(|it| it.kind != kind && (it.kind.is_copy() || kind.is_copy())) {
+    // Only an installation finds out that an access point has become a resolver.
+    let stays_access_point = old.is_some_and(Router::is_access_point) && host_key.is_empty();
+    let kind = match kind {
+        RouterKind::OpenWrt if stays_access_point => RouterKind::AccessPoint,
+        kind => kind,
+    };
+    if let Some(old) = old.filter(|old| !may_become(old, kind)) {
         let message = format!(
             "the router {0} is of the kind {1}: run `router-hosts router remove {0} --drop-names` first",
             old.name, old.kind
@@ -72,11 +78,16 @@ pub(super) fn from_request(
         domains: Vec::new(),
         login: None,
     };
-    if kind.is_copy() {
+    if kind.has_receiver() {
         if !domains.is_empty() {
+            let gets = if kind.is_copy() {
+                "all hosts"
+            } else {
+                "only the names of devices"
+            };
             return Err(invalid_field(
                 "domains",
-                format!("a router of the kind {kind} gets all hosts: name no domain"),
+                format!("a router of the kind {kind} gets {gets}: name no domain"),
             ));
         }
         router.login = Some(login(
@@ -122,6 +133,17 @@ pub(super) fn from_request(
     }
     used.retain(|it| !router.domains.iter().any(|domain| is_within(it, domain)));
     Ok((router, outermost(used.iter())))
+}
+
+/// A router with a copy must be removed first, because it would keep that copy.
+fn may_become(old: &Router, kind: RouterKind) -> bool {
+    match (old.kind, kind) {
+        (RouterKind::AccessPoint, RouterKind::OpenWrt) => true,
+        (RouterKind::OpenWrt, RouterKind::AccessPoint) => {
+            old.login.iter().all(|login| login.host_key.is_empty())
+        }
+        (earlier, _) => earlier == kind || !(earlier.has_receiver() || kind.has_receiver()),
+    }
 }
 
 fn checked_address(
@@ -183,7 +205,7 @@ fn place<'a>(
         .or(own.map(|it| &*it.site))
         .unwrap_or_default();
     let site = Site::parse_optional(text).map_err(|error| invalid_field("site", chain(&error)))?;
-    let mut same = hosts.routers();
+    let mut same = hosts.routers_and_access_points();
     same.retain(|it| it.address == address);
     let at = |site: &Option<Site>| same.iter().find(|it| it.site == *site).map(|it| &***it);
     match (at(&site), at(&None), same.first()) {
