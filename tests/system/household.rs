@@ -3,6 +3,7 @@
 //! Each box has the real program, dnsmasq or Unbound, and keepalived. The test uses only the command line, so the program can be a
 //! release. tests/README.md has the variables.
 
+mod access_point;
 mod busy;
 mod choice;
 mod device;
@@ -20,6 +21,7 @@ mod owner;
 mod routers;
 mod steps;
 mod trouble;
+mod vlan;
 mod wiring;
 
 use std::path::{Path, PathBuf};

@@ -56,6 +56,12 @@ impl Hardware {
         self.has_dnsmasq = on;
     }
 
+    /// Adds options of dnsmasq, which the owner also enters after each reset.
+    pub(crate) fn add_options(&mut self, options: &str) {
+        self.dhcp_settings = format!("{} {options}", self.dhcp_settings);
+        serve_dhcp(&self.router, &self.dhcp_settings);
+    }
+
     pub(crate) fn reset(&mut self) {
         self.plug(false);
         self.router.reset();
@@ -72,7 +78,7 @@ impl Hardware {
         self.plug(has_link);
     }
 
-    fn plug(&self, is_in: bool) {
+    pub(crate) fn plug(&self, is_in: bool) {
         let state = if is_in { "up" } else { "down" };
         shell(&format!("ip link set dev {} {state}", self.cable));
     }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::device::Device;
+use super::gate::Hardware;
 use super::machine::Machine;
 use super::model::{Group, Model};
 use super::network::{self, INTERNET, Phone, firewall, shell};
@@ -22,6 +23,7 @@ pub(crate) struct House {
     /// `None` without power.
     pub(crate) machines: Vec<Option<Machine>>,
     pub(crate) routers: Vec<Router>,
+    pub(crate) access_point: Option<Hardware>,
     pub(crate) phone: Phone,
     pub(crate) device: Device,
     pub(crate) trouble: Option<Trouble>,
@@ -58,6 +60,7 @@ impl House {
             outdated: shape.places().filter(|_| released.is_some()).collect(),
             machines: shape.places().map(|_| None).collect(),
             routers: Vec::new(),
+            access_point: None,
             phone: network::build(shape),
             device: Device::default(),
             trouble: None,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::access_point::Upkeep;
 use super::following::{Act, Following, LastEdits};
 use super::steps::Fault::{self, *};
 use super::steps::Step::{self, *};
@@ -41,6 +42,8 @@ pub(crate) struct Model {
     pub(crate) lacks_backup: bool,
     /// The router's DHCP server gives out the virtual address as the DNS server.
     pub(crate) gives_virtual_address: bool,
+    pub(crate) has_access_point: bool,
+    pub(crate) has_vlan: bool,
     /// The number of the last address or snapshot.
     pub(crate) number: u8,
 }
@@ -129,6 +132,8 @@ impl Model {
             waiting: [false; 2],
             lacks_backup: false,
             gives_virtual_address: false,
+            has_access_point: false,
+            has_vlan: false,
             number: 0,
         };
         for name in [HOSTS[0], FAILOVER[0], HOSTS[1], WILDCARDS[0]] {
@@ -232,7 +237,7 @@ impl Model {
         match step {
             _ if !self.knows_result(step) || !self.fits_routers(step) => false,
             _ if !self.files_permit(step) => false,
-            Restart(_) | On(..) | Edit(_) | Withdraw(_) => true,
+            Restart(_) | AccessPoint(_) | Vlan | On(..) | Edit(_) | Withdraw(_) => true,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             // Its end needs the verdicts of each site that has a node.
@@ -397,6 +402,11 @@ impl Model {
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,
             Night | Wait | Restart(_) | On(..) | Edit(_) | Withdraw(_) => {}
+            AccessPoint(upkeep) => self.has_access_point = upkeep != Upkeep::Remove,
+            Vlan => {
+                self.has_vlan = true;
+                self.undone = None;
+            }
             Continue(it) => self.continues = Some(it),
             Renew => self.gives_virtual_address = true,
             Reset => {

@@ -22,7 +22,7 @@ use crate::support::small_router::{SSH_SETTINGS, SmallRouter, TYPING};
 type Answers = BTreeMap<Name, BTreeSet<String>>;
 
 pub(crate) struct Router {
-    hardware: Hardware,
+    pub(crate) hardware: Hardware,
     /// The file that its dnsmasq reads.
     memory: Answers,
     /// The file in flash, which is written with a delay: any that it has had since its installation.
@@ -66,6 +66,10 @@ impl Model {
         let has_routers = self.shape == Shape::Routers;
         match step {
             Reserve(_) => has_routers,
+            AccessPoint(upkeep) => has_routers && self.permits_upkeep(upkeep),
+            Vlan => has_routers && self.permits_vlan(),
+            // The model of the owner's files lacks the names of the VLAN.
+            On(..) if self.has_vlan => false,
             Restart(gate) | Begin(Fault::Router(gate, _)) => {
                 has_routers && !self.has_mishap(gate, &[Mishap::Power])
             }
@@ -130,7 +134,7 @@ impl House {
     }
 
     /// Runs a command that asks for the password of a router.
-    fn log_in(&self, command: &str) -> Result<(), String> {
+    pub(crate) fn log_in(&self, command: &str) -> Result<(), String> {
         let script = format!("{SSH_SETTINGS}\n{TYPING} {command}");
         self.on(0).run(&script).map(drop)
     }
@@ -150,6 +154,8 @@ impl House {
             }
             Step::Begin(Fault::Router(gate, what)) => self.cause(gate, what, true)?,
             Step::Repair(Fault::Router(gate, what)) => self.cause(gate, what, false)?,
+            Step::AccessPoint(upkeep) => self.keep_access_point(upkeep)?,
+            Step::Vlan => self.add_vlan()?,
             _ => self.take(step, &before)?,
         }
         if self.model.data.names != before.data.names {
@@ -279,6 +285,8 @@ impl House {
             all(devices.chain([
                 self.status_is_true(),
                 self.phone_has_routers(),
+                self.access_point_has_devices(),
+                self.short_names_have_their_domains(),
                 self.last_edits_count(&statuses),
             ]))
         })

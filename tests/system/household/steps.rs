@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::access_point::Upkeep;
 use super::following::{self, Act, Source};
 
 /// The place of a box: 0 to 2, written `a` to `c`. A new box takes the place of a lost one.
@@ -75,6 +76,10 @@ pub(crate) enum Step {
     Reboot(Place),
     /// A router reboots.
     Restart(Gate),
+    /// What the owner does with an access point.
+    AccessPoint(Upkeep),
+    /// The routers get a second network with a domain of its own.
+    Vlan,
     /// The package is installed again.
     Upgrade(Place),
     Replace(Place),
@@ -274,6 +279,8 @@ impl Step {
             all.extend([Address, Name, Bridge, Listen, Gateway].map(|what| Alter(what, place)));
         }
         all.extend(HOSTS.map(Reserve));
+        all.extend(Upkeep::ALL.map(AccessPoint));
+        all.push(Vlan);
         all.extend(following::steps());
         for gate in 0..2 {
             all.push(Restart(gate));
@@ -368,11 +375,12 @@ impl fmt::Display for Step {
             Drain(server) => write!(f, "{verb} web{}", server + 1),
             DrainName(server) => write!(f, "drain web{} for {}", server + 1, FAILOVER[0]),
             Restart(gate) => write!(f, "{verb} router{}", gate + 1),
+            AccessPoint(upkeep) => write!(f, "{} access-point", word(&upkeep)),
             Begin(fault) => write!(f, "fault {fault}"),
             Trouble(fault, kind) => write!(f, "fault {fault} {}", word(&kind)),
             Alter(what, it) => write!(f, "{verb} {} {}", word(&what), letter(it)),
             Repair(fault) => write!(f, "{verb} {fault}"),
-            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait | Renew | Reset => {
+            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait | Renew | Reset | Vlan => {
                 f.write_str(&verb)
             }
         }
