@@ -3,6 +3,7 @@
 //! The options of OpenWrt and Pi-hole are given to plain dnsmasq. `tests/setup/newest-dnsmasq.sh` builds `dnsmasq-newest`.
 
 mod device;
+mod public_domain;
 mod router;
 mod table;
 
@@ -130,25 +131,8 @@ fn with_dnsmasq(program: &str, options: &str) {
         conditions.push("2.92");
     }
     set_up(&machine, "");
-    until_challenges_go_upstream(&machine);
     let rows = table::of_dnsmasq(&conditions);
     in_each_state(&machine, &rows, "/run/dnsmasq/dnsmasq.pid");
-}
-
-/// Waits until the public wildcard hides TXT records, but not the ACME challenges of its domain and of its host.
-fn until_challenges_go_upstream(machine: &Machine) {
-    let names = [
-        "wiki.home.example.com",
-        "_acme-challenge.home.example.com",
-        "_acme-challenge.git.home.example.com",
-    ];
-    wait_for("only the challenges go upstream", || {
-        let answers = device::ask(machine, &names.map(|name| (name, "TXT")));
-        if answers == ["-", "public", "public"] {
-            return Ok(());
-        }
-        Err(answers.join(" "))
-    });
 }
 
 /// A machine with the upstream servers and the leases, for tests of `resolver`.
@@ -220,9 +204,9 @@ fn in_each_state(machine: &Machine, rows: &[Row], pid_file: &str) {
             check_causes(machine, rows);
         }
         if runs {
-            // A name fails no path, and no health check. These two causes concern no data of the cluster.
+            // A name fails no path, and no health check. This cause concerns no data of the cluster.
             let mut causes = rows.iter().filter_map(|row| row.cause);
-            let is_right = causes.all(|cause| ["NO_TARGET", "PUBLIC_ANSWER"].contains(&cause));
+            let is_right = causes.all(|cause| cause == "NO_TARGET");
             let cell = if is_right { "right" } else { "differs" };
             machine.until(&format!(
                 "router-hosts status -f table | tee /dev/stderr | grep -E '  {cell}( |$)' && router-hosts health"
@@ -232,7 +216,7 @@ fn in_each_state(machine: &Machine, rows: &[Row], pid_file: &str) {
     }
 }
 
-/// Waits until the status lists docs.lan, and no name for which the table has no cause.
+/// Waits until the status lists gone.lan, and no name for which the table has no cause.
 fn until_differences_match(machine: &Machine, rows: &[Row]) {
     let has_cause = |name: &&str| {
         let asked = name.replace('*', "x");
@@ -244,7 +228,7 @@ fn until_differences_match(machine: &Machine, rows: &[Row]) {
         let resolver = &status["nodes"][0]["resolver"];
         let differences = resolver["differences"].as_array().into_iter().flatten();
         let names = Vec::from_iter(differences.filter_map(|one| one["name"].as_str()));
-        if resolver["path"].is_null() && names.contains(&"docs.lan") && names.iter().all(has_cause)
+        if resolver["path"].is_null() && names.contains(&"gone.lan") && names.iter().all(has_cause)
         {
             return Ok(());
         }

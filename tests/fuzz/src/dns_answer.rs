@@ -1,16 +1,21 @@
 //! Requests to the DNS port: nothing panics, a response gets none, and each response is a message within its limit.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
+use dns::query::Question;
+use dns::relay::{Relay, RelayTargets, Upstreams};
 use dns::{Asker, Outcome, Transport, UDP_BYTES_MAX, View, Zones};
 use hickory_proto::op::Message;
-use hosts::{Command, Decision, HostFields, Projection, Revision, Stamp, Timestamp, decide};
+use hosts::{
+    Command, Decision, HostFields, Projection, RecordType, Revision, Stamp, Timestamp, decide,
+};
 
 /// Answers the bytes for several senders.
 pub fn run(bytes: &[u8]) {
     if dns::SecondaryResponse::read(bytes).is_some() {
         assert!(bytes.get(2).is_some_and(|flags| flags & 0x80 != 0));
     }
+    relay(bytes);
     for (transport, is_allowed, verified) in [
         (Transport::Udp, false, None),
         (Transport::Udp, true, None),
@@ -34,6 +39,41 @@ pub fn run(bytes: &[u8]) {
                     check(bytes, asker, &out);
                 }
             }
+        }
+    }
+}
+
+/// Takes the bytes as a request that may be relayed, and as the rest of the replies to some relayed queries.
+fn relay(bytes: &[u8]) {
+    let asker = Asker {
+        transport: Transport::Udp,
+        is_allowed: true,
+        is_loopback: true,
+        may_transfer: false,
+        verified: None,
+    };
+    let upstreams = Upstreams::new(&dnsmasq::Settings::of_file("server=192.0.2.1"), &[]);
+    let targets = RelayTargets {
+        upstreams: Arc::new(upstreams),
+        port: "127.0.0.1:5300".parse().unwrap(),
+        resolver: "127.0.0.1:53".parse().ok(),
+    };
+    if let Some(relay) = Relay::of(bytes, &VIEW, asker, &targets) {
+        check(bytes, asker, &relay.failure().0);
+    }
+
+    for name in ["a.lan", "d.d.lan", "x.e"] {
+        let question = Question::records(1, &name.parse().unwrap(), RecordType::MX).unwrap();
+        let relay = Relay::of(question.bytes(), &VIEW, asker, &targets).unwrap();
+        let mut reply = relay.query().to_vec();
+        // The flags and the number of answers.
+        let (head, records) = bytes.split_at(bytes.len().min(3));
+        for (place, byte) in [2, 3, 7].into_iter().zip(head) {
+            *reply.get_mut(place).unwrap() = *byte;
+        }
+        reply.extend(records);
+        if let Some((response, _)) = relay.response(&reply) {
+            assert_eq!(response.get(..2), question.bytes().get(..2));
         }
     }
 }

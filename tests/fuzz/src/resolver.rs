@@ -43,6 +43,7 @@ pub fn run(bytes: &[u8]) {
         port,
         sample: &name,
         settings: Some(&of_file),
+        upstreams: &dns::relay::Upstreams::new(&of_file, &[]),
         local_hosts: true,
         has_aliases: true,
         untested: &[],

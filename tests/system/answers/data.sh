@@ -23,6 +23,7 @@ work.lan. IN CNAME laptop.lan.
 media.lan. IN CNAME tv.lan.
 *.films.lan. IN CNAME tv.lan.
 docs.lan. IN CNAME www.example.net.
+gone.lan. IN CNAME none.lan.
 _acme-challenge.cert.apps.lan. IN TXT x
 storage.lan. IN TXT rack
 example.org. IN TXT spf

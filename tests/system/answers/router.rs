@@ -2,15 +2,16 @@
 
 use test_support::needs;
 
-use super::{
-    COMMON, LEASES, NEWEST, OPENWRT, device, install_newest, table, until_challenges_go_upstream,
-};
+use super::{COMMON, LEASES, NEWEST, OPENWRT, device, install_newest, table};
 use crate::router_copy::{add_linux, linux};
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 
 /// The cells beside the table in which dnsmasq cannot give the answer of a node: name, type, and its own answer.
-const LIMITS: [(&str, &str, &str); 6] = [
+const LIMITS: [(&str, &str, &str); 8] = [
+    // Of the public records below a wildcard, only the ACME challenges of its domain and of its hosts stay.
+    ("_acme-challenge.home.example.com", "TXT", "public"),
+    ("_acme-challenge.git.home.example.com", "TXT", "public"),
     // A CNAME that is a wildcard, or leads into one, has only its addresses.
     ("x.web.lan", "CNAME", "-"),
     ("blog.lan", "CNAME", "-"),
@@ -55,7 +56,7 @@ fn a_router_gives_the_table_with_and_without_its_node() {
             Vec::from_iter(differences.map(|one| format!("{} {}", one["name"], one["cause"])));
         let found = found.join(", ").replace('"', "");
         if found
-            == "*.dev.lan NOT_SERVED, *.notes.lan NOT_SERVED, docs.lan NO_TARGET, example.com PUBLIC_ANSWER"
+            == "*.dev.lan NOT_SERVED, *.notes.lan NOT_SERVED, docs.lan NO_TARGET, example.com PUBLIC_ANSWER, gone.lan NO_TARGET"
         {
             return Ok(());
         }
@@ -72,7 +73,7 @@ fn a_router_gives_the_table_with_and_without_its_node() {
 }
 
 fn until_right(router: &Machine) {
-    let rows = table::of_dnsmasq(&["expand-hosts"]);
+    let rows = table::of_dnsmasq(&["expand-hosts", "copy"]);
     let cells = Vec::from_iter(
         rows.iter()
             .map(|row| (row.name, row.kind, row.answer))
@@ -91,5 +92,4 @@ fn until_right(router: &Machine) {
         }
         Err(wrong.join("\n"))
     });
-    until_challenges_go_upstream(router);
 }

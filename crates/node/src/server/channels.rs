@@ -6,7 +6,7 @@ use super::hosts_file::HostsFile;
 use crate::server::Environment;
 use cluster::tasks::Tasks;
 use findings::connection::ResolverKind;
-use hosts::{Address, Hostname};
+use hosts::{Address, Hostname, Revision};
 use membership::saved_hosts::SavedHosts;
 use monitoring::resolver::ResolverState;
 use node_config::config::Config;
@@ -50,6 +50,8 @@ pub(super) struct LeaseChannels {
     pub(super) file_state: watch::Sender<LeaseFileState>,
     /// The names in the second hosts file, for the servers file.
     pub(super) names: watch::Sender<Vec<(Hostname, Address)>>,
+    /// The last revision in the file with the static leases.
+    pub(super) reserved: watch::Sender<Revision>,
 }
 
 /// Keeps the servers file from pointing to a closed DNS port.
@@ -68,7 +70,12 @@ impl Channels {
         let mut leases = LeaseChannels::default();
         if !config.is_witness {
             let path = config.leases.as_ref().and_then(|own| own.path.clone());
-            leases.second_file = path.map(|path| LeaseFile::new(path, environment.store.work));
+            let file = path.map(|path| LeaseFile::new(path, environment.store.work));
+            leases.second_file = if dnsmasq_reads_block(config) {
+                file.map(LeaseFile::repeating_hosts)
+            } else {
+                file
+            };
         }
         let sharing = resolving::sharing::Outputs::default();
         let mut file = HostsFile::new(config, environment, &resolver, &leases, &port);
@@ -117,6 +124,14 @@ impl Channels {
             tasks.try_until_stop("resolver-settings", async { Ok(followed.await?) });
         }
     }
+}
+
+/// Whether dnsmasq gets the hosts from a file that a deployment can replace.
+fn dnsmasq_reads_block(config: &Config) -> bool {
+    config.hosts_mode == publish::Mode::Block
+        && config.hosts_path == std::path::Path::new(dnsmasq::SYSTEM_HOSTS)
+        && config.container().is_none()
+        && dns_server::hosts_path(config) == dns::samples::Hosts::File
 }
 
 /// The search for the settings of dnsmasq, on a node with a servers file, a resolver check, reservations or a container.

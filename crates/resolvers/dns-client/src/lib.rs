@@ -7,7 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
-use tokio::net::UdpSocket;
+use tokio::net::{TcpStream, UdpSocket};
 
 /// Sends `query` from a new port, maybe `from` an address, and returns the first datagram that `server` sends back.
 ///
@@ -24,6 +24,16 @@ pub async fn ask_over_udp(
     let length = socket.recv(&mut reply).await?;
     reply.truncate(length);
     Ok(reply)
+}
+
+/// Sends `query` on a new connection, and returns the first message that `server` sends back.
+///
+/// # Errors
+/// There is no connection, or it ends before the reply.
+pub async fn ask_over_tcp(server: SocketAddr, query: &[u8]) -> io::Result<Vec<u8>> {
+    let mut stream = TcpStream::connect(server).await?;
+    write_message(&mut stream, query).await?;
+    read_message(&mut stream).await
 }
 
 /// Opens a socket for queries to `server`. Like a device, the socket drops a reply from another address.

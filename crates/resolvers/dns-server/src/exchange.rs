@@ -2,6 +2,7 @@
 
 use super::transferred::Recipient;
 use super::{Port, tcp, udp};
+use dns::relay::Relay;
 use dns::{Asker, Outcome, Transport, View, rcode};
 use monitoring::http::DnsCounts;
 use std::io;
@@ -96,6 +97,18 @@ impl Exchange {
         let mut view = port
             .special_view(&usual, self.source, asker)
             .unwrap_or(usual);
+        if let Some(targets) = port.relay_targets(asker)
+            && let Some(relay) = Relay::of(bytes, &view, asker, &targets)
+        {
+            let (response, code) = match port.relays.admit(relay, &targets) {
+                Ok(relay) => relay.run(asker.transport).await,
+                Err(failure) => failure,
+            };
+            self.counts().query(code);
+            self.send(&response).await?;
+            return Ok(Handled::Answered);
+        }
+
         let mut recipient = Recipient::Other(self.source.ip());
         if port.may_be_own_unbound(self.source, asker) && dns::is_plain_transfer(bytes) {
             recipient = Recipient::OwnUnbound;

@@ -6,6 +6,7 @@
 //!
 //! ```text
 //! port ──► udp, tcp ──► dns::answer
+//!   │         ├───────► relay                  queries of dnsmasq that no row is about
 //!   │         └───────► signed ──► exchange    updates and signed messages
 //!   └────► notify                              tells secondaries about a new serial, and checks theirs
 //! ```
@@ -18,7 +19,9 @@ mod notify;
 mod own_resolver;
 mod own_unbound;
 mod port;
+mod relay;
 mod signed;
+mod sockets;
 mod tcp;
 mod transferred;
 mod udp;

@@ -1,11 +1,12 @@
 //! Runs the thread of the DNS port, opens its addresses, and holds what its tasks share.
 
-use super::hosts_path;
 use super::notify::Position;
 use super::own_resolver::OwnResolver;
+use super::relay::Relays;
 use super::transferred::Transferred;
-use super::{Bridges, Signed, notify, own_unbound, tcp, udp};
+use super::{Bridges, Signed, hosts_path, local_resolver, notify, own_unbound, sockets, tcp, udp};
 use cluster::tasks::PartResult;
+use dns::relay::RelayTargets;
 use dns::samples::Hosts;
 use dns::{Asker, Index, Transport, View};
 use dnsmasq::Switch;
@@ -16,23 +17,26 @@ use leases::Names;
 use monitoring::http::DnsCounts;
 use monitoring::resolver::ResolverState;
 use monitoring::secondaries::{Secondaries, Secondary};
-use node_config::config::{AllowedNetworks, Config, DnsConfig, includes};
+use node_config::config::{AllowedNetworks, Config, DnsConfig};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use proto::cluster::DnsPort;
 use proto::concurrent::join_all;
+use publish::limits::SETTINGS_WAIT;
 use publish::resolver_settings::{ResolverSettings, short_names};
+use publish::root;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_on_thread};
 use raft_store::disk::Work;
+use std::convert::Infallible;
 use std::future::pending;
 use std::io;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime;
 use tokio::sync::{Notify, Semaphore, watch};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 /// The DNS port of a node.
@@ -40,6 +44,9 @@ pub struct Port {
     pub(super) config: DnsConfig,
     pub(super) counts: Arc<DnsCounts>,
     pub(super) signed: Signed,
+    pub(super) relays: Relays,
+    /// The address of the resolver on this machine.
+    resolver: Option<SocketAddr>,
     /// The places of the transfers that run at once.
     pub(super) transfers: Semaphore,
     pub(super) transferred: Mutex<Transferred>,
@@ -127,9 +134,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// How long the list of bridges is used. `docker compose up` makes a new bridge.
 const BRIDGES_TIME: Duration = Duration::from_secs(1);
 
-/// The ports that are tried for port 0: one that is free for UDP may be taken for TCP.
-const FREE_PORT_ATTEMPTS: usize = 16;
-
 /// The least time between two log lines about refused requests.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -161,6 +165,7 @@ impl Port {
             permitted_domains: permitted.map(ToString::to_string).collect(),
             secondary_problems: Vec::new(),
             is_only_way: hosts_path(node) == Hosts::Zones,
+            relays: false,
         }));
         let applied = Arc::<Applied>::default();
         let followed = inputs.applied.clone();
@@ -170,6 +175,8 @@ impl Port {
         Self {
             counts,
             signed,
+            relays: Relays::default(),
+            resolver: local_resolver(node),
             transfers: Semaphore::new(TRANSFERS_MAX),
             transferred: Mutex::default(),
             connections: Mutex::default(),
@@ -331,6 +338,19 @@ impl Port {
             .is_some_and(|own| socket.is_err() || socket.is_ok_and(|it| it == own))
     }
 
+    /// Where the queries of `asker` can be relayed; `None` unless it can be a dnsmasq with the servers file.
+    pub(super) fn relay_targets(&self, asker: Asker) -> Option<RelayTargets> {
+        if !asker.is_loopback {
+            return None;
+        }
+        let (_, port) = self.config.servers_file.as_ref()?;
+        Some(RelayTargets {
+            upstreams: Arc::clone(&self.dnsmasq.settings.borrow().as_ref()?.upstreams),
+            port: *port,
+            resolver: self.resolver,
+        })
+    }
+
     /// Whether a refused request may be logged now.
     pub(super) fn may_log(&self) -> bool {
         let (mut quiet_until, now) = (self.quiet_until.lock(), Instant::now());
@@ -347,6 +367,10 @@ impl Port {
         let is_member = |applied: &Arc<Applied>| applied.membership.get_node(&self.id).is_some();
         if self.applied.clone().wait_for(is_member).await.is_err() {
             return pending().await;
+        }
+        // Queries may be waiting, and the settings decide their answers.
+        if self.config.servers_file.is_some() {
+            let _unread = timeout(SETTINGS_WAIT, self.dnsmasq.settings.clone().changed()).await;
         }
         let listen = self
             .config
@@ -368,7 +392,7 @@ impl Port {
             secondaries,
             self.follow_routers(&serial),
             join(self.follow(&serial), self.fill_index()),
-            self.report_rebind_protection(),
+            self.report_settings(),
         )
         .await;
     }
@@ -432,11 +456,22 @@ impl Port {
         }
     }
 
-    /// Keeps the rebind protection in the status equal to the settings of dnsmasq. Without these, `dns.permitted` counts.
-    async fn report_rebind_protection(&self) {
+    /// Keeps the relay and the rebind protection in the status equal to the settings of dnsmasq. Without these,
+    /// `dns.permitted` counts.
+    async fn report_settings(&self) {
         let mut settings = self.dnsmasq.settings.clone();
         while settings.changed().await.is_ok() {
             let found = settings.borrow().clone();
+            let port = self.config.servers_file.as_ref().map(|(_, port)| *port);
+            let relays = found
+                .iter()
+                .zip(port)
+                .any(|(found, port)| found.upstreams.has_default(port));
+            self.status.send_modify(|status| {
+                if let Some(status) = status {
+                    status.relays = relays;
+                }
+            });
             let Some(found) = found.filter(|found| found.problem.is_none()) else {
                 continue;
             };
@@ -453,25 +488,40 @@ impl Port {
     /// Opens an address as soon as that is possible, and answers there. Never returns.
     async fn listen(self: &Arc<Self>, index: usize, address: SocketAddr) {
         loop {
-            match open(self, address).await {
-                Ok((_udp, listener, address)) => {
-                    tracing::info!(%address, "the DNS port is open");
-                    let is_named = |(_, server): &(_, SocketAddr)| includes(address, *server);
-                    if self.config.servers_file.as_ref().is_some_and(is_named) {
-                        self.dnsmasq.is_port_open.send_replace(true);
-                    }
-                    self.report(index, Ok(address));
-                    tcp::serve(self, listener).await;
-                }
-                Err(cause) => {
-                    let problem = format!("the DNS port {address} is not open: {cause}");
-                    // Logged once, not at every attempt.
-                    if self.report(index, Err(problem.clone())) {
-                        tracing::warn!("{problem}");
-                    }
-                }
+            let Err(cause) = self.answer_at(index, address).await;
+            let problem = format!("the DNS port {address} is not open: {cause}");
+            // Logged once, not at every attempt.
+            if self.report(index, Err(problem.clone())) {
+                tracing::warn!("{problem}");
             }
             sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    async fn answer_at(
+        self: &Arc<Self>,
+        index: usize,
+        address: SocketAddr,
+    ) -> io::Result<Infallible> {
+        let is_for_dnsmasq = self.config.socket_for_dnsmasq() == Some(address);
+        let keeper = if is_for_dnsmasq {
+            root::service()
+        } else {
+            None
+        };
+        let open = sockets::open(address, keeper)?;
+        let address = open.udp.local_addr()?;
+        let listener = TcpListener::from_std(open.tcp.try_clone()?)?;
+        let _udp = udp::Thread::start(self, open.udp.try_clone()?, keeper.is_some())?;
+
+        tracing::info!(%address, "the DNS port is open");
+        if is_for_dnsmasq {
+            self.dnsmasq.is_port_open.send_replace(true);
+        }
+        self.report(index, Ok(address));
+        tokio::select! {
+            never = sockets::keep(&open, keeper) => Ok(never),
+            never = tcp::serve(self, listener) => Ok(never),
         }
     }
 
@@ -499,22 +549,5 @@ impl Port {
             }
         });
         is_new
-    }
-}
-
-/// Binds UDP and TCP to one port, starts the thread for UDP, and returns their address.
-async fn open(
-    port: &Arc<Port>,
-    address: SocketAddr,
-) -> io::Result<(udp::Thread, TcpListener, SocketAddr)> {
-    let mut attempts = 1;
-    loop {
-        let socket = UdpSocket::bind(address)?;
-        let bound = socket.local_addr()?;
-        match TcpListener::bind(bound).await {
-            Ok(listener) => return Ok((udp::Thread::start(port, socket)?, listener, bound)),
-            Err(_) if address.port() == 0 && attempts < FREE_PORT_ATTEMPTS => attempts += 1,
-            Err(cause) => return Err(cause),
-        }
     }
 }

@@ -8,6 +8,7 @@ use super::exchange::{Channel, Exchange};
 use cluster::network::accepted;
 use dns::Transport;
 use dns_client::{read_message, write_message};
+use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -40,8 +41,8 @@ const CONNECTIONS_MAX: usize = 32;
 /// How long a client may take to send or to read one message, and how long it may be idle.
 pub(super) const MESSAGE_TIME: Duration = Duration::from_secs(10);
 
-/// Answers connections. Never returns.
-pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
+/// Answers connections.
+pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) -> Infallible {
     let mut tasks = JoinSet::new();
     let is_only_for_containers = port.is_only_for_containers(listener.local_addr());
     loop {

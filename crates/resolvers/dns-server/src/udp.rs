@@ -1,7 +1,7 @@
 //! Answers datagrams, on a thread for each socket.
 //!
 //! The thread blocks until a request arrives, takes all that wait, and sends their responses together. It looks for a newer
-//! state once for each such batch, after it has received it. Updates and signed requests become tasks on the port's runtime.
+//! state once for each such batch, after it has received it. Updates, signed requests and relayed queries become tasks on the port's runtime.
 
 mod client;
 
@@ -9,7 +9,9 @@ pub(super) use client::Client;
 
 use super::Port;
 use super::exchange::{Channel, Exchange};
+use super::relay::OpenRelay;
 use client::{BATCH, Requests};
+use dns::relay::Relay;
 use dns::{Outcome, Transport, rcode};
 use rustix::net::{Shutdown, shutdown};
 use std::io::{self, ErrorKind};
@@ -24,6 +26,8 @@ use tokio::task::JoinSet;
 /// The owner of the thread of a socket. Dropping it ends the thread, and waits for that.
 pub(super) struct Thread {
     socket: Arc<UdpSocket>,
+    /// Whether the next node reads the same socket.
+    is_kept: bool,
     is_stopped: Arc<AtomicBool>,
     handle: Option<JoinHandle<()>>,
 }
@@ -34,10 +38,17 @@ const DEFERRED_MAX: usize = 64;
 /// How often the thread looks for a stop on systems where `shutdown` does not wake it.
 const STOP_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The same for a kept socket, in case a firewall drops the datagram that wakes the thread.
+const KEPT_STOP_INTERVAL: Duration = Duration::from_secs(2);
+
 impl Thread {
     /// Call it on the runtime of the port.
-    pub(super) fn start(port: &Arc<Port>, socket: UdpSocket) -> io::Result<Self> {
-        socket.set_read_timeout(cfg!(not(target_os = "linux")).then_some(STOP_INTERVAL))?;
+    pub(super) fn start(port: &Arc<Port>, socket: UdpSocket, is_kept: bool) -> io::Result<Self> {
+        socket.set_read_timeout(if cfg!(target_os = "linux") {
+            is_kept.then_some(KEPT_STOP_INTERVAL)
+        } else {
+            Some(STOP_INTERVAL)
+        })?;
         if client::has_choice(&socket) {
             client::report_addresses(&socket)?;
         }
@@ -52,6 +63,7 @@ impl Thread {
         let thread = thread::Builder::new().name("dns-udp".into());
         Ok(Self {
             socket,
+            is_kept,
             is_stopped,
             handle: Some(thread.spawn(move || server.serve())?),
         })
@@ -61,8 +73,14 @@ impl Thread {
 impl Drop for Thread {
     fn drop(&mut self) {
         self.is_stopped.store(true, Ordering::SeqCst);
-        // Linux wakes the thread, although it reports that the socket is not connected.
-        let _not_connected = shutdown(&self.socket, Shutdown::Read);
+        if self.is_kept {
+            // A `shutdown` would last for the next node. The thread ignores an empty datagram.
+            let own = self.socket.local_addr();
+            let _dropped = own.and_then(|own| self.socket.send_to(&[], own));
+        } else {
+            // Linux wakes the thread, although it reports that the socket is not connected.
+            let _not_connected = shutdown(&self.socket, Shutdown::Read);
+        }
         if self.handle.take().is_some_and(|it| it.join().is_err()) {
             tracing::error!("the thread `dns-udp` has panicked");
         }
@@ -77,14 +95,21 @@ struct Server {
     runtime: Handle,
 }
 
+/// The requests whose responses take time.
+#[derive(Default)]
+struct Tasks {
+    deferred: JoinSet<()>,
+    relayed: JoinSet<()>,
+}
+
 impl Server {
     fn serve(&self) {
         let mut requests = Requests::new(client::has_choice(&self.socket));
-        let mut deferred = JoinSet::new();
+        let mut tasks = Tasks::default();
         let (mut responses, mut receivers) = (vec![Vec::new(); BATCH], Vec::with_capacity(BATCH));
         while !self.is_stopped.load(Ordering::SeqCst) {
             match requests.receive(&self.socket) {
-                Ok(()) => self.answer(&requests, &mut deferred, &mut receivers, &mut responses),
+                Ok(()) => self.answer(&requests, &mut tasks, &mut receivers, &mut responses),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {}
                 Err(error) => tracing::debug!(%error, "cannot receive a DNS request"),
             }
@@ -97,27 +122,42 @@ impl Server {
     fn answer(
         &self,
         requests: &Requests,
-        deferred: &mut JoinSet<()>,
+        tasks: &mut Tasks,
         receivers: &mut Vec<Client>,
         responses: &mut [Vec<u8>],
     ) {
         let (port, index) = (&self.port, self.port.index());
         // Most batches are from one resolver.
-        let mut last = None::<(IpAddr, _, _)>;
+        let mut last = None::<(IpAddr, _, _, _)>;
         for (bytes, client) in requests.iter() {
             let (source, Some(out)) = (client.source, responses.get_mut(receivers.len())) else {
                 return;
             };
             last.take_if(|(ip, ..)| *ip != source.ip());
-            let (_, asker, special) = last.get_or_insert_with(|| {
+            let (_, asker, special, targets) = last.get_or_insert_with(|| {
                 let asker = port.asker(source, Transport::Udp);
                 (
                     source.ip(),
                     asker,
                     port.special_view(index.view(), source, asker),
+                    port.relay_targets(asker),
                 )
             });
             if self.is_only_for_containers && !asker.is_loopback {
+                continue;
+            }
+            let view = special.as_ref().unwrap_or(index.view());
+            if let Some(targets) = targets
+                && let Some(relay) = Relay::of(bytes, view, *asker, targets)
+            {
+                match port.relays.admit(relay, targets) {
+                    Ok(relay) => self.relay(&mut tasks.relayed, relay, client),
+                    Err((response, code)) => {
+                        *out = response;
+                        port.counts.query(code);
+                        receivers.push(client);
+                    }
+                }
                 continue;
             }
             let outcome = match special {
@@ -128,7 +168,7 @@ impl Server {
                 Outcome::Answered(code) => code,
                 Outcome::Ignored | Outcome::Transfer(_) => continue,
                 Outcome::Deferred => {
-                    if self.defer(deferred, bytes, client) || !asker.is_allowed {
+                    if self.defer(&mut tasks.deferred, bytes, client) || !asker.is_allowed {
                         continue;
                     }
                     dns::error_reply(bytes, rcode::SERVFAIL, out);
@@ -138,6 +178,21 @@ impl Server {
             port.counts.query(code);
             receivers.push(client);
         }
+    }
+
+    /// Starts the task for a relayed query.
+    fn relay(&self, relayed: &mut JoinSet<()>, relay: OpenRelay, client: Client) {
+        while relayed.try_join_next().is_some() {}
+        let socket = Arc::clone(&self.socket);
+        let counts = Arc::clone(&self.port.counts);
+        let task = async move {
+            let (response, code) = relay.run(Transport::Udp).await;
+            counts.query(code);
+            if let Err(error) = client.send(&socket, &response) {
+                tracing::debug!(%error, "cannot send a DNS response");
+            }
+        };
+        relayed.spawn_on(task, &self.runtime);
     }
 
     /// Starts the task for an update or a signed request, unless there are too many.

@@ -13,7 +13,7 @@
 //! | the [`loop_marker`], from loopback | its TXT record, or no data |
 //!
 //! The name of a lease comes after hosts and CNAME records, and before wildcards. It makes no name above it exist.
-//! Neither does the completed name of a host ([`crate::ShortNames`]).
+//! Neither does the completed name of a host ([`crate::ShortNames`]). [`crate::relay`] comes first for the node's own dnsmasq.
 
 use crate::codes::{class, kind, opcode, rcode};
 use crate::index::Index;
@@ -148,23 +148,17 @@ fn query<'a>(
         }
     }
     let zone = view.zones().answering(name, asker.is_loopback);
-    let is_sample = asker.is_loopback && (is_port_sample(name) || name == loop_marker::NAME);
+    let is_sample = asker.is_loopback && is_sample(name);
     if zone.is_none() && !is_sample {
         return Err(rcode::REFUSED);
     }
-    let bytes_max = match (asker.transport, request.edns) {
-        (Transport::Tcp, _) => u16::MAX,
-        (Transport::Udp, None) => PLAIN_UDP_BYTES_MAX,
-        (Transport::Udp, Some(edns)) => edns.udp_bytes.clamp(PLAIN_UDP_BYTES_MAX, UDP_BYTES_MAX),
-    };
-    let bytes_max = usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0));
     let mut search = Search {
         view,
         index,
         is_signed: asker.verified.is_some(),
         wanted,
         asker,
-        response: Response::to(&request, bytes_max, out),
+        response: Response::to(&request, response_bytes_max(&request, asker), out),
     };
     let code = match is_sample {
         true => search.sample(name, zone),
@@ -177,10 +171,23 @@ fn query<'a>(
     Ok(Outcome::Answered(code))
 }
 
-/// The check puts a random label before the name, because a resolver may serve even a TTL of 0 from its cache.
-fn is_port_sample(name: &str) -> bool {
+/// The size of the largest response that the sender of `request` takes.
+pub(crate) fn response_bytes_max(request: &Request<'_>, asker: Asker) -> usize {
+    let bytes_max = match (asker.transport, request.edns) {
+        (Transport::Tcp, _) => u16::MAX,
+        (Transport::Udp, None) => PLAIN_UDP_BYTES_MAX,
+        (Transport::Udp, Some(edns)) => edns.udp_bytes.clamp(PLAIN_UDP_BYTES_MAX, UDP_BYTES_MAX),
+    };
+    usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0))
+}
+
+/// Whether `name` is the loop marker, or the sample of the port. The check puts a random label before the sample, because
+/// a resolver may serve even a TTL of 0 from its cache.
+pub(crate) fn is_sample(name: &str) -> bool {
     let parent = name.split_once('.').map_or("", |(_, parent)| parent);
-    name.starts_with(PORT_SAMPLE_LABELS) || parent.starts_with(PORT_SAMPLE_LABELS)
+    name.starts_with(PORT_SAMPLE_LABELS)
+        || parent.starts_with(PORT_SAMPLE_LABELS)
+        || name == loop_marker::NAME
 }
 
 /// Collects the records for one question.
@@ -279,7 +286,10 @@ impl<'a> Search<'a> {
             false => self.view.lookup(name),
         };
         let (rows, exists) = match found {
-            Lookup::Rows(rows) => (rows, true),
+            Lookup::Rows(mut rows) => {
+                rows.extend(self.view.inherited(name, &rows));
+                (rows, true)
+            }
             Lookup::Wildcard(rows) => (rows, false),
             Lookup::Empty => (Vec::new(), true),
             Lookup::Absent => (Vec::new(), false),

@@ -2,8 +2,8 @@
 //!
 //! Two answers are equal if their codes and their final data are. A further address is accepted if a lease of that name explains it.
 //! A reverse answer is right if it has only names of the address.
-//! Outside the zones, only names that the cluster has are compared. For the top of a public domain and a name without a
-//! dot, the types that the name lacks are always forwarded: only data from the upstream server are a difference there.
+//! Outside the zones, only names that the cluster has are compared, and of a forwarded name without an address only its own types. For the top of a public domain and a name without a
+//! dot, the types that the name lacks may be forwarded: only data from the upstream server are a difference there.
 
 pub mod followed;
 pub mod forecast;
@@ -15,8 +15,9 @@ use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
 use crate::codes::rcode;
 use crate::local_data;
-use crate::local_domain::{domain_of, is_local, is_private};
+use crate::local_domain::{domain_of, is_local, is_private, is_public, is_reverse, names_service};
 use crate::query::{Answer, Question};
+use crate::relay::is_left_by_wildcard;
 use crate::routes::is_top_of_public_domain;
 use crate::samples::{Hosts, Paths, Records};
 use crate::ways::{Ways, zone_for};
@@ -320,6 +321,9 @@ impl Compared {
         if context.is_flattened(&name) {
             self.rows.retain(|row| row.kind != RecordType::CNAME);
         }
+        if exists && context.relays(&name) && !self.has_address() {
+            self.rows.retain(|row| row.cluster.has_records());
+        }
         let alias = self.rows.iter().find_map(|row| row.cluster.alias.clone());
         let leaves = alias
             .as_ref()
@@ -371,6 +375,12 @@ impl Compared {
             first.into_iter().for_each(|row| row.differs = true);
             self.cause = Some(Cause::NoTarget);
         }
+    }
+
+    /// Whether the cluster has an address or a CNAME for the name.
+    fn has_address(&self) -> bool {
+        let mut with_data = self.rows.iter().filter(|row| row.cluster.has_records());
+        with_data.any(|row| row.kind.gives_address())
     }
 
     /// Whether the resolver was asked for addresses, and has given none.
@@ -491,6 +501,14 @@ impl Compared {
 }
 
 impl Context<'_> {
+    /// Whether dnsmasq gets the types that the cluster lacks at `name` from its upstream server, through the node.
+    fn relays(&self, name: &Hostname) -> bool {
+        self.paths.records == Records::ByName
+            && self
+                .settings
+                .is_some_and(|settings| !is_local(settings, name))
+    }
+
     /// Whether the resolver gets the records of the target in place of the CNAME record of `name`.
     fn is_flattened(&self, name: &Hostname) -> bool {
         self.paths.hosts == Hosts::LocalData && local_data::is_flattened(self.view, name)
@@ -564,12 +582,20 @@ impl Context<'_> {
 fn expected(view: &View, name: &Hostname) -> Vec<Row> {
     let view = &*view.with_own_entries();
     let (text, mut kinds) = (name.as_str(), BTreeSet::new());
-    let is_reverse = text.ends_with(".in-addr.arpa") || text.ends_with(".ip6.arpa");
-    kinds.extend(is_reverse.then_some(RecordType::PTR));
+    kinds.extend(is_reverse(text).then_some(RecordType::PTR));
     // No browser asks for the name of a service, and a block list is about its own addresses.
-    let mut is_special = is_reverse || text.split('.').any(|label| label.starts_with('_'));
-    if let Lookup::Rows(rows) | Lookup::Wildcard(rows) = view.lookup(text) {
+    let mut is_special = is_reverse(text) || names_service(text);
+    let found = view.lookup(text);
+    if matches!(&found, Lookup::Wildcard(rows) if is_left_by_wildcard(text, rows)) {
+        return Vec::new();
+    }
+    if let Lookup::Rows(rows) | Lookup::Wildcard(rows) = found {
         is_special |= rows.iter().all(|row| is_blocked(&row.data));
+        // The public addresses of such a name stay.
+        is_special |= is_public(text)
+            && !rows.iter().any(|row| row.data.kind().gives_address())
+            && view.inherited(text, &rows).is_empty()
+            && view.leases().address(text).is_none();
         kinds.extend(rows.iter().map(|row| row.data.kind()));
         kinds.remove(&RecordType::DHCID);
     }

@@ -3,7 +3,8 @@
 //! These are the fallback lines of wildcards, and the exemptions from rebind protection and DNSSEC. The node, its job and
 //! `dns connect` all use these rules, so each change that the node reports is one that the other two make.
 
-use crate::local_domain::{is_private, private_top};
+use crate::local_domain::{is_private, is_public, private_top};
+use crate::routes::{is_top_of_public_domain, name_and_parents};
 use crate::zone::{Zone, is_within};
 use dnsmasq::fallback::{ADDED_LINES_MAX, AddedLine, UserLines};
 use dnsmasq::{Settings, Switch};
@@ -201,6 +202,51 @@ pub fn missing_trust_anchors(
     missing
 }
 
+/// In a signed public domain, dnsmasq rejects the answers of the node, too. These are the smallest domains that would
+/// exempt the public `records`, and those of the `hosts` that are the top of a domain, from validation.
+///
+/// That also ends the validation of public names, so only a command that says so adds these.
+pub fn missing_public_anchors(
+    settings: &Settings,
+    zones: &[Zone],
+    records: &[&HostFields],
+    hosts: &[Hostname],
+) -> Vec<Zone> {
+    if !settings.is_on(Switch::Dnssec) {
+        return Vec::new();
+    }
+    let of_records = records.iter().filter(|row| row.enabled);
+    let tops = hosts
+        .iter()
+        .filter(|name| is_top_of_public_domain(name.as_str()));
+    let names = of_records.map(|row| &row.hostname).chain(tops);
+    // Dynamic updates add names to a zone all the time.
+    let anchor_for = |name: &Hostname| {
+        let mut around = zones.iter().filter(|zone| !zone.is_root());
+        let zone = around.find(|zone| zone.contains(name.as_str()));
+        zone.cloned().unwrap_or_else(|| name.clone().into())
+    };
+    let mut wanted = Vec::from_iter(
+        names
+            .filter(|name| is_public(name.as_str()))
+            .map(anchor_for),
+    );
+    hosts::sort::by_key(&mut wanted, |domain| domain.as_str().len());
+
+    let mut exempted = BTreeSet::from_iter(settings.unsigned_domains());
+    let mut missing = Vec::new();
+    for domain in wanted {
+        // A key of the user for that domain stays.
+        let is_covered = name_and_parents(domain.as_str()).any(|above| exempted.contains(above))
+            || settings.has_trust_anchor(domain.as_str());
+        if !is_covered && exempted.len() < EXEMPTIONS_MAX {
+            exempted.insert(domain.as_str().to_owned());
+            missing.push(domain);
+        }
+    }
+    missing
+}
+
 /// The line that exempts `domain` from the validation of DNSSEC.
 pub fn trust_anchor(domain: &Zone) -> String {
     format!("trust-anchor={domain}")
@@ -311,6 +357,23 @@ mod tests {
         ] {
             let found = Settings::of_file(settings);
             let missing = missing_trust_anchors(&found, &zones, &Vec::from_iter(&records));
+            let missing = Vec::from_iter(missing.iter().map(Zone::as_str));
+            assert_eq!(missing.join(" "), expected, "{settings}");
+        }
+    }
+
+    #[test]
+    fn a_public_name_ends_the_validation_of_the_fewest_other_names() {
+        let zones = ["lan", "dyn.a.org"].map(|zone| zone.parse().unwrap());
+        let records = rows("*.h.a.org A 10.0.0.9; x.h.a.org TXT a; x.dyn.a.org TXT b; a.lan TXT c");
+        let hosts = ["b.org", "www.c.org"].map(|name| name.parse().unwrap());
+        for (settings, expected) in [
+            ("", ""),
+            ("dnssec", "b.org h.a.org dyn.a.org"),
+            ("dnssec\ntrust-anchor=a.org", "b.org"),
+        ] {
+            let found = Settings::of_file(settings);
+            let missing = missing_public_anchors(&found, &zones, &Vec::from_iter(&records), &hosts);
             let missing = Vec::from_iter(missing.iter().map(Zone::as_str));
             assert_eq!(missing.join(" "), expected, "{settings}");
         }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`answer()`] | answers a request as an authoritative server, from a [`View`] |
 //! | [`Index`] | the same answers, with one hash lookup for the name of a host |
+//! | [`relay`] | decides which queries of dnsmasq go on to its upstream server, and makes their responses |
 //! | [`Transfer`], [`notify`] | the messages for secondaries |
 //! | [`tsig`], [`update`] | verifies and signs messages; parses dynamic updates |
 //! | [`query`] | encodes a question, and decodes the reply |
@@ -37,6 +38,7 @@ pub mod loop_marker;
 pub mod name_set;
 pub mod own_lines;
 pub mod query;
+pub mod relay;
 mod request;
 #[cfg(test)]
 mod resolver_view_tests;

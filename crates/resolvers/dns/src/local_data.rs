@@ -1,13 +1,14 @@
 //! The local data with which Unbound answers the names of the cluster (`unbound.conf(5)`, ADR 62).
 //!
 //! Local data of a name hide all other types of that name, so a name gets all its records or none. The top of a zone
-//! gets none, because its SOA record must stay visible.
+//! gets none, because its SOA record must stay visible. Only a public name without an address keeps its other types ([`zone_type`]).
 //!
 //! A name is a transparent zone of its own in the file, unless it is in a static zone. Without that, a `redirect` zone of
 //! the user above the name would keep Unbound from starting. The text has only validated names, addresses and hexadecimal digits.
 
 mod derived;
 
+use crate::local_domain::{is_public, names_service};
 use crate::name_set::NameSet;
 use crate::response::{GENERATED_TTL, LEASE_TTL};
 use crate::reverse;
@@ -34,6 +35,9 @@ const ENDED: &str = "# ended wildcard: ";
 
 /// The end of the line for a zone without records.
 const EXCEPTION: &str = ".\" transparent # not in the wildcard";
+
+const TRANSPARENT: &str = "transparent";
+const TYPE_TRANSPARENT: &str = "typetransparent";
 
 /// The most bytes of data in a record. Unbound ends a control connection after a line of about 2,000 characters.
 const DATA_BYTES_MAX: usize = 800;
@@ -90,6 +94,11 @@ impl Source for View {
         }
 
         let mut records = stored_records(self, name, &rows);
+        if !records.is_empty() {
+            let inherited =
+                Vec::from_iter(self.inherited(name, &rows).into_iter().map(|row| &**row));
+            records.extend(rendered(self, name, &inherited, u32::MAX));
+        }
         records.extend(leased_records(self, name, name, &rows));
         if let Some((target, ttl)) = reverse_target(self, name)
             && rows.iter().all(|row| row.data.kind() != RecordType::PTR)
@@ -123,10 +132,11 @@ impl Source for View {
             names.extend(leased_names(before).chain(leased_names(self)));
         }
         let records = self.visible().records();
-        let cnames = records
-            .filter(|row| row.data.kind() == RecordType::CNAME)
+        // These can have the addresses of another name.
+        let derived = records
+            .filter(|row| row.data.kind() == RecordType::CNAME || is_public(row.hostname.as_str()))
             .map(|row| row.hostname.as_str());
-        names.extend(cnames.filter(|name| self.records(name) != before.records(name)));
+        names.extend(derived.filter(|name| self.records(name) != before.records(name)));
         let completed = NameSet::from_iter(
             names
                 .iter()
@@ -231,7 +241,10 @@ impl<'a> Line<'a> {
         } else if let Some(rest) = text.strip_prefix("local-zone: \"") {
             match rest.strip_suffix(EXCEPTION) {
                 Some(name) => Self::Exception(name),
-                None => Self::Zone(rest.strip_suffix(".\" transparent")?),
+                None => match rest.split_once(".\" ")? {
+                    (name, TRANSPARENT | TYPE_TRANSPARENT) => Self::Zone(name),
+                    _ => return None,
+                },
             }
         } else if let Some(rest) = text.strip_prefix("local-zone-override: \"") {
             Self::Redirect(rest.split_once(".\" ")?.0)
@@ -279,11 +292,29 @@ pub fn exception_line(name: &str) -> String {
     format!("local-zone: \"{name}{EXCEPTION}\n")
 }
 
+/// The type of the zone of a name with these `records`. Unbound forwards the other types of a public name without an
+/// address. Beside an address, it would also forward the other address family.
+pub fn zone_type(name: &str, records: &[String]) -> &'static str {
+    let is_address = |record: &String| matches!(record.split(' ').nth(3), Some("A" | "AAAA"));
+    let has_only_others = !records.is_empty() && !records.iter().any(is_address);
+    if has_only_others && is_public(name) && !names_service(name) {
+        TYPE_TRANSPARENT
+    } else {
+        TRANSPARENT
+    }
+}
+
 /// The lines of the file for one name; none without records.
 pub fn lines_of(name: &str, records: &[String], needs_zone: bool) -> String {
     let mut text = String::new();
     if needs_zone && !records.is_empty() {
-        text.extend(["local-zone: \"", name, ".\" transparent\n"]);
+        text.extend([
+            "local-zone: \"",
+            name,
+            ".\" ",
+            zone_type(name, records),
+            "\n",
+        ]);
     }
     for record in records {
         text.extend(["local-data: \"", record, "\"\n"]);
@@ -437,6 +468,25 @@ local-data: "nas.example.com. 60 IN TYPE16 \# 2 0161"
             LocalData::parse(&text),
             (data, ["old.lan".to_owned()].into())
         );
+    }
+
+    #[test]
+    fn a_public_name_without_an_address_keeps_its_public_one_or_that_of_its_wildcard() {
+        let rows = "shop.example.com TXT a; x.h.example.com TXT a; a.lan TXT a";
+        let without = data(rows);
+        let with = data(&format!("{rows}; *.h.example.com A 10.0.0.9"));
+        let kind = |data: &LocalData, name: &str| zone_type(name, &data.0[name]);
+        assert_eq!(kind(&with, "shop.example.com"), "typetransparent");
+        assert_eq!(kind(&with, "a.lan"), "transparent");
+        assert_eq!(kind(&without, "x.h.example.com"), "typetransparent");
+        assert_eq!(kind(&with, "x.h.example.com"), "transparent");
+        assert_eq!(
+            with.0["x.h.example.com"][1],
+            "x.h.example.com. 60 IN A 10.0.0.9"
+        );
+
+        let text = with.text(|_| true, &BTreeSet::new());
+        assert!(text.lines().skip(2).all(|line| Line::parse(line).is_some()));
     }
 
     #[test]

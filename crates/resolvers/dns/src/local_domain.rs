@@ -140,6 +140,21 @@ pub fn is_private(domain: &str) -> bool {
     PRIVATE.iter().any(|private| is_within(domain, private))
 }
 
+/// Whether a server on the Internet may have addresses for this name.
+pub fn is_public(name: &str) -> bool {
+    name.contains('.') && !is_private(name) && !is_reverse(name)
+}
+
+/// Whether this is the reverse name of an address or a network.
+pub(crate) fn is_reverse(name: &str) -> bool {
+    name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa")
+}
+
+/// Whether a label begins with an underscore, as in `_acme-challenge`. No device connects to such a name.
+pub fn names_service(name: &str) -> bool {
+    name.split('.').any(|label| label.starts_with('_'))
+}
+
 /// The topmost private domain that has `name`, such as `home.arpa`.
 pub fn private_top(name: &str) -> Option<Hostname> {
     let top = PRIVATE.iter().find(|private| is_within(name, private))?;

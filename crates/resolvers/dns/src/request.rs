@@ -140,7 +140,7 @@ impl Edns {
 }
 
 /// Skips a name, and returns the pointer with which it ends.
-fn skip_name(reader: &mut ByteReader<'_>) -> Option<Option<usize>> {
+pub(crate) fn skip_name(reader: &mut ByteReader<'_>) -> Option<Option<usize>> {
     let mut bytes = 1;
     while bytes <= NAME_BYTES_MAX {
         match reader.array()? {

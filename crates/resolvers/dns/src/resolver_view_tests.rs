@@ -61,6 +61,7 @@ fn servers_file(view: &Projection, settings: &str) -> String {
         port: "127.0.0.1:5300".parse().unwrap(),
         sample: &"sample.internal".parse().unwrap(),
         settings: Some(&settings),
+        upstreams: &crate::relay::Upstreams::new(&settings, &[]),
         untested: &[],
         added_lines: &Vec::from_iter(AddedLine::all(&settings)),
         local_hosts: true,
@@ -102,6 +103,15 @@ fn the_entries_of_a_resolver_get_no_route_and_no_directive() {
         directives::for_router(&view, &Settings::default(), true).records,
         ""
     );
+}
+
+#[test]
+fn a_public_host_of_the_resolver_has_a_route_only_while_the_node_runs() {
+    let own = "git.example.com A 10.0.0.5; nas.lan A 10.0.0.6; ads.example.com A 127.0.0.1";
+    let view = cluster("", own).for_resolver(None, &following("a", own));
+    let routes = servers_file(&view, "server=10.9.0.1");
+    let lines = "server=/git.example.com/127.0.0.1#5300 # only while the node runs\nserver=/*.git.example.com/#\n";
+    assert_eq!(routes, servers_file(&Projection::new(), "") + lines);
 }
 
 #[test]

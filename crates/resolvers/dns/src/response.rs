@@ -65,9 +65,9 @@ const MAILBOX: &[u8] = b"\x0ahostmaster\x09localhost\0";
 
 const OPT_BYTES: usize = 11;
 const AUTHORITATIVE: u16 = 0x0400;
-const TRUNCATED: u16 = 0x0200;
-const RECURSION_DESIRED: u16 = 0x0100;
-const RECURSION_AVAILABLE: u16 = 0x0080;
+pub(crate) const TRUNCATED: u16 = 0x0200;
+pub(crate) const RECURSION_DESIRED: u16 = 0x0100;
+pub(crate) const RECURSION_AVAILABLE: u16 = 0x0080;
 const CHECKING_DISABLED: u16 = 0x0010;
 /// The opcode and RD. An authoritative server clears CD (RFC 4035, section 3.1.6).
 const COPIED: u16 = 0x7900;

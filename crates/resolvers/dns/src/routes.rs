@@ -1,15 +1,17 @@
 //! The servers file of dnsmasq, and the aliases in the second hosts file.
 //!
-//! A name with an address is answered from a hosts file. The node gets exactly the names that have records.
+//! The addresses of a host are answered from a hosts file. The node gets the other queries for the names of the cluster, and
+//! [relays](crate::relay) those that no row is about.
 //!
 //! | Name | Lines |
 //! |---|---|
 //! | with an enabled record | `server=/NAME/PORT` |
 //! | of a wildcard that `address=/DOMAIN/` answers alike | the same, with a mark: parking removes it (ADR 79) |
 //! | below the domain of an `address=` line of `dns connect` | also `server=/*a.DOMAIN/…` and so on, which hide that line |
-//! | of a host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
+//! | of a public host, if dnsmasq would forward its other types, and the node can relay them | `server=/NAME/PORT`, with a mark |
+//! | of another host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
-//! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE` |
+//! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE`, which needs no relay |
 //! | the reverse name of a host with the address of a wildcard | `server=/NAME/PORT`, because a reload can drop that name |
 //! | with a `server=` rule of its own that leads elsewhere | none |
 //! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
@@ -24,10 +26,11 @@ pub mod directives;
 mod own_lines;
 mod reverse_names;
 
-pub use challenges::hidden_challenges;
 pub use own_lines::{name_in_directive, name_in_route};
 
-use crate::local_domain::is_private;
+use crate::compare::is_loopback;
+use crate::local_domain::{is_private, is_public};
+use crate::relay::Upstreams;
 use crate::short_names::ShortNames;
 use crate::zone::is_within;
 use dnsmasq::fallback::{self, AddedLine};
@@ -49,6 +52,8 @@ pub struct Routes<'a> {
     pub sample: &'a Hostname,
     /// The complete settings of the dnsmasq that reads the file. Without them, only names with records get lines.
     pub settings: Option<&'a Settings>,
+    /// The upstream servers by these settings.
+    pub upstreams: &'a Upstreams,
     /// The `address=` lines of `dns connect`. They must be hidden even if the settings are incomplete.
     pub added_lines: &'a [AddedLine],
     /// The domains of wildcards that are newer than the last reply from the port, sorted. While `address=` lines answer
@@ -102,6 +107,7 @@ impl Routes<'_> {
             rules: self.settings.map(rules).unwrap_or_default(),
             has_settings: self.settings.is_some(),
             port: &port,
+            relay: Some((self.upstreams, self.port)),
         };
         let answered = self.hosts.with_own_entries();
         let with_added_line = BTreeSet::from_iter(self.added_lines.iter().map(|line| &line.domain));
@@ -157,10 +163,16 @@ impl Routes<'_> {
         let aliased: BTreeSet<_> = all_aliases.iter().map(|alias| alias.name).collect();
         for row in records.iter().filter(|row| !row.data.is_wildcard()) {
             let name = &row.hostname;
-            let has_address = aliased.contains(name)
-                || rows(answered, name).any(|row| !row.is_record())
+            let is_host = rows(answered, name).any(|row| !row.is_record())
                 || !short.completed(answered, name.as_str()).is_empty();
-            file.name(name.as_str(), &port, if has_address { MARK } else { "" });
+            let mark = if is_host && is_top_of_public_domain(name.as_str()) && file.relays(name) {
+                RUNNING_MARK
+            } else if is_host || aliased.contains(name) {
+                MARK
+            } else {
+                ""
+            };
+            file.name(name.as_str(), &port, mark);
         }
         file.add_reverse_names(self.hosts);
         if file.has_settings && (self.local_hosts || has_wildcards) {
@@ -201,6 +213,7 @@ pub fn local_names(hosts: &Projection, settings: &Settings) -> String {
         rules: rules(settings),
         has_settings: true,
         port: "",
+        relay: None,
     };
     file.add_hosts(hosts, &ShortNames::of(settings), true, std::iter::empty());
     file.text
@@ -228,14 +241,28 @@ pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> 
     aliases
 }
 
-/// The servers file while `port` is not open. Lines to the port get port 0, for which dnsmasq answers REFUSED at once,
-/// and names with addresses in a hosts file are local. Without the lines, a device would get NXDOMAIN, which is final.
-/// Only a line that covers a current `address=` line is removed.
+/// The servers file while `port` is not open: as [`without_marks`], and the other lines to the port get port 0, for which
+/// dnsmasq answers REFUSED at once. Without these lines, a device would get NXDOMAIN, which is final.
 pub fn parked(text: &str, port: SocketAddr) -> String {
-    let (open, closed) = (server(port), server(SocketAddr::new(port.ip(), 0)));
+    let open = server(port);
+    let closed = server(SocketAddr::new(port.ip(), 0));
     let park = |line: &str| match line.rsplit_once('/') {
-        Some((_, server)) if server.ends_with(FALLBACK_MARK) => String::new(),
         Some((rule, server)) if server == open => format!("{rule}/{closed}\n"),
+        _ => format!("{line}\n"),
+    };
+    without_marks(text)
+        .split_terminator('\n')
+        .map(park)
+        .collect()
+}
+
+/// The servers file in which only the names that need the node lead to its port, so that no other query waits for a
+/// restart. Names with addresses in a hosts file are local, and a line is removed if dnsmasq has its answers without it.
+pub fn without_marks(text: &str) -> String {
+    let park = |line: &str| match line.rsplit_once('/') {
+        Some((_, server)) if server.ends_with(FALLBACK_MARK) || server.ends_with(RUNNING_MARK) => {
+            String::new()
+        }
         Some((rule, server)) if server.ends_with(MARK) => format!("{rule}/\n"),
         _ => format!("{line}\n"),
     };
@@ -288,6 +315,8 @@ struct File<'a> {
     rules: Vec<Rule<'a>>,
     has_settings: bool,
     port: &'a str,
+    /// The servers behind that port, and its address; `None` for a router.
+    relay: Option<(&'a Upstreams, SocketAddr)>,
 }
 
 impl<'a> File<'a> {
@@ -317,12 +346,15 @@ impl<'a> File<'a> {
         more: impl Iterator<Item = (&'n Hostname, Address)>,
     ) {
         let (mut last_domain, mut is_forwarded, mut added) = ("", false, BTreeSet::new());
-        let hosts = projection.zone_rows("");
-        let hosts = hosts.filter_map(|(name, row)| Some((name, row.address()?)));
-        let all = hosts.chain(more);
-        for (name, address) in all.filter(|(_, address)| !address.ip().is_unspecified()) {
-            let completed = || Some((name.as_str(), short.domain(address)?.as_str()));
-            let Some((label, domain)) = name.as_str().split_once('.').or_else(completed) else {
+        let hosts = projection.with_own_entries().zone_rows("");
+        let hosts = hosts.filter_map(|(name, row)| Some((name, row.address()?, Some(&**row))));
+        let all = hosts.chain(more.map(|(name, address)| (name, address, None)));
+        for (stored, address, host) in all {
+            if address.ip().is_unspecified() {
+                continue;
+            }
+            let completed = || Some((stored.as_str(), short.domain(address)?.as_str()));
+            let Some((label, domain)) = stored.as_str().split_once('.').or_else(completed) else {
                 continue;
             };
             if domain != last_domain {
@@ -330,17 +362,53 @@ impl<'a> File<'a> {
             }
             if is_forwarded
                 && let Ok(name) = Hostname::stored(&format!("{label}.{domain}"))
-                && !is_top_of_public_domain(name.as_str())
                 && self.is_free(name.as_str())
                 && rows(projection, &name).all(|row| !row.is_record())
+                && let Some((server, mark)) = self.way_of_host(projection, &name, stored, host)
                 && added.insert(name.clone())
             {
-                self.name(name.as_str(), "", "");
+                self.name(name.as_str(), server, mark);
                 if added.len() == NAMES_MAX {
                     return;
                 }
             }
         }
+    }
+
+    /// The server and the mark in the line for `name`, which is `stored` or completes it. A lease is no `host`.
+    fn way_of_host(
+        &self,
+        projection: &Projection,
+        name: &Hostname,
+        stored: &Hostname,
+        host: Option<&Host>,
+    ) -> Option<(&'a str, &'static str)> {
+        let is_relayed = host.is_some() && self.relays(name);
+        if let Some(host) = host
+            && projection.leaves_to_resolver(&stored.clone().into())
+        {
+            // A static lease has its name only during the lease, and a loopback address is from a block list.
+            let is_lasting = host.mac.is_none() && !is_loopback(&host.data);
+            return (is_relayed && is_lasting).then_some((self.port, RUNNING_MARK));
+        }
+        // A local line would hide the MX and SOA records at the top of a domain.
+        match (is_relayed, is_top_of_public_domain(name.as_str())) {
+            (true, true) => Some((self.port, RUNNING_MARK)),
+            (true, false) => Some((self.port, MARK)),
+            (false, true) => None,
+            (false, false) => Some(("", "")),
+        }
+    }
+
+    /// Whether the node can relay the other types of a host. A private name has no public records, and must not wait for a
+    /// node that hangs.
+    fn relays(&self, name: &Hostname) -> bool {
+        let name = name.as_str();
+        self.relay.is_some_and(|(upstreams, port)| {
+            is_public(name)
+                && upstreams.takes_unsigned(name)
+                && !upstreams.servers(name, port).is_empty()
+        })
     }
 
     /// Whether no rule of the user stands against a line for `name`. An `address=` rule forwards the other types, and a line
@@ -397,7 +465,7 @@ impl<'a> File<'a> {
     }
 }
 
-fn name_and_parents(name: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn name_and_parents(name: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(name), |name| Some(name.split_once('.')?.1))
 }
 
@@ -437,8 +505,11 @@ fn server(address: SocketAddr) -> String {
 const MARK: &str = " # in a hosts file";
 
 /// The comment on a line to the port without which dnsmasq gives the same addresses. The service files in `deploy` know
-/// both marks.
+/// all marks.
 const FALLBACK_MARK: &str = " # covers an address line";
+
+/// The comment on the line of a host that must not become local. Parking removes it, so dnsmasq forwards the other types.
+const RUNNING_MARK: &str = " # only while the node runs";
 
 /// The most hosts with lines, and the number of aliases after which no further name gets one. dnsmasq reads the lines of
 /// so many hosts in 40 ms.

@@ -3,8 +3,10 @@
 use crate::answer::PORT_SAMPLE_ADDRESS;
 use crate::check::{Path, mismatch, port_sample};
 use crate::codes::rcode;
-use crate::compare::fails_validation;
+use crate::compare::{fails_validation, is_blocked};
+use crate::local_domain::is_public;
 use crate::query::Answer;
+use crate::relay::Upstreams;
 use crate::zone::{View, Zone, Zones};
 use dnsmasq::{Settings, Switch};
 use hosts::{Address, Data, Host, Hostname, Names};
@@ -64,7 +66,7 @@ const LEASES_MAX: usize = 2;
 
 impl Paths {
     /// The samples of all paths that carry names. Those in `failed` stay as long as they are valid: a file is written
-    /// some seconds after each lease, so it may always lack the newest one. Reads all leases, and may read all records.
+    /// some seconds after each lease, so it may always lack the newest one. Reads all leases, and may read all rows.
     pub fn samples(
         self,
         view: &View,
@@ -131,7 +133,11 @@ impl Paths {
         let rows = || names.rows().take_while(takes_path);
         match self.records {
             Records::None | Records::Transferred | Records::Copied => return None,
-            Records::ByName => return rows().next().map(|_| port_sample(view.zones())),
+            Records::ByName => {
+                let is_used = rows().next().is_some()
+                    || settings.is_some_and(|settings| has_relayed_host(view, settings));
+                return is_used.then(|| port_sample(view.zones()));
+            }
             Records::ByZone => {}
         }
         let carries = |zone: &&Zone| {
@@ -151,6 +157,18 @@ impl Paths {
         let of_used_zone = samples.min().map(|(_, name)| name);
         of_used_zone.or_else(|| has_no_other_path.then(|| port_sample(view.zones())))
     }
+}
+
+/// Whether the servers file may lead a host to the port, for its other types.
+fn has_relayed_host(view: &View, settings: &Settings) -> bool {
+    let upstreams = Upstreams::new(settings, &[]);
+    let is_relayed = |name: &str| is_public(name) && upstreams.forwards(name);
+    let mut rows = view.visible().with_own_entries().zone_rows("");
+    rows.any(|(name, row)| {
+        let mut completed = view.short_names().full_names(name.as_str());
+        !is_blocked(&row.data)
+            && (is_relayed(name.as_str()) || completed.any(|full| is_relayed(&full)))
+    })
 }
 
 impl Sample {

@@ -2,14 +2,16 @@
 //!
 //! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
 
+use crate::local_domain::{is_public, names_service};
 use crate::name_set::NameSet;
 use crate::reverse;
+use crate::routes::name_and_parents;
 use crate::short_names::ShortNames;
 use dnsmasq::Settings;
 use hosts::failover::Site;
 use hosts::{
     Data, FollowedEntries, Host, HostFields, Hostname, InvalidHostname, Lookup, Owner, Projection,
-    RecordSet, ResolverEntries, Revision, WaitingEdits,
+    RecordName, RecordSet, ResolverEntries, Revision, WaitingEdits,
 };
 use leases::Names;
 use std::borrow::Cow;
@@ -297,6 +299,44 @@ impl View {
     /// The rows that a device gets for a name.
     pub(crate) fn lookup(&self, name: &str) -> Lookup<'_> {
         self.short_names.lookup(&self.visible, name)
+    }
+
+    /// The addresses that a public name keeps from the wildcard above it, because none of its own `rows` is about addresses.
+    /// In a zone, the rules of RFC 4592 apply instead, as they do at its secondaries.
+    pub(crate) fn inherited<'a>(&'a self, name: &str, rows: &[&Arc<Host>]) -> Vec<&'a Arc<Host>> {
+        let gives_address = |row: &&Arc<Host>| row.data.kind().gives_address();
+        if rows.iter().any(gives_address)
+            || !is_public(name)
+            || names_service(name)
+            || self.zones.find(name).is_some()
+            || self.leases.address(name).is_some()
+        {
+            return Vec::new();
+        }
+
+        let wildcards = name_and_parents(name).skip(1);
+        let mut wildcards = wildcards.map(|domain| self.wildcard_of(domain));
+        let mut nearest = wildcards.find(|rows| !rows.is_empty()).unwrap_or_default();
+        // A CNAME cannot be beside the records of the name.
+        if let Some(target) = nearest.first().and_then(|row| row.cname_target()) {
+            let answered = self.visible.with_own_entries();
+            return self.short_names.hosts(answered, target.as_str());
+        }
+        nearest.retain(gives_address);
+        nearest
+    }
+
+    /// The enabled rows of the wildcard for `domain`.
+    pub(crate) fn wildcard_of(&self, domain: &str) -> Vec<&Arc<Host>> {
+        let Ok(hostname) = Hostname::stored(domain) else {
+            return Vec::new();
+        };
+        let mut rows = self.visible.with_own_entries().stored_at(&RecordName {
+            hostname,
+            wildcard: true,
+        });
+        rows.retain(|row| row.enabled);
+        rows
     }
 
     /// Whether generated records make `name` exist: a zone, or the reverse name of a host, is at or below it.

@@ -92,6 +92,14 @@ fn range(first: &str, second: Option<&str>) -> Option<Scope> {
     Some(Scope::Range(network.first(), last))
 }
 
+/// Parses `IP[#PORT]`; `None` for a server with a source address or an interface.
+pub fn plain_server(text: &str) -> Option<SocketAddr> {
+    if text.contains('@') {
+        return None;
+    }
+    server_address(text)
+}
+
 /// Parses `IP[#PORT][@SOURCE]`.
 pub(crate) fn server_address(text: &str) -> Option<SocketAddr> {
     let server = text.split('@').next()?;

@@ -1,7 +1,7 @@
 //! The settings of a dnsmasq, from its command line or its files (dnsmasq(8)).
 
 use crate::dhcp::{AddressOption, is_proxy};
-use crate::domain::server_address;
+use crate::domain::{plain_server, server_address};
 use crate::line::words;
 use crate::{
     Directive, Domain, DomainRule, Key, Line, PathOption, Place, Range, Switch, Target, Value,
@@ -393,6 +393,18 @@ impl Settings {
     /// The servers that get the queries without a rule, apart from those in resolver files.
     pub fn servers(&self) -> impl Iterator<Item = SocketAddr> {
         self.values(Key::Server).filter_map(server_address)
+    }
+
+    /// Those of [`Self::servers`] that have no source address and no interface.
+    pub fn plain_servers(&self) -> impl Iterator<Item = SocketAddr> {
+        self.values(Key::Server).filter_map(plain_server)
+    }
+
+    /// The domains that a `trust-anchor` without a key exempts from validation, in lower case.
+    pub fn unsigned_domains(&self) -> impl Iterator<Item = String> {
+        self.values(Key::TrustAnchor)
+            .filter(|anchor| !anchor.contains(','))
+            .map(|domain| domain.trim_end_matches('.').to_ascii_lowercase())
     }
 
     /// The domains that its rebind protection lets pass.

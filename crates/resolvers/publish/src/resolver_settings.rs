@@ -5,6 +5,7 @@
 
 pub mod foreign;
 mod served;
+mod upstreams;
 
 pub use served::{served, served_by};
 
@@ -19,6 +20,7 @@ use std::time::SystemTime;
 
 use dns::ShortNames;
 use dns::own_lines::{OwnLine, lines_of_dnsmasq};
+use dns::relay::Upstreams;
 use dns::routes::HEADER;
 use dnsmasq::files::{Step, Walk};
 use dnsmasq::{Directive, PathOption, Settings, Switch, is_block_list, is_included, resolv_conf};
@@ -47,6 +49,8 @@ pub struct ResolverSettings {
     pub problem: Option<String>,
     /// The lines with names.
     pub own_lines: Vec<OwnLine>,
+    /// The servers to which the node relays. There are none unless the settings are complete, and name its servers file.
+    pub upstreams: Arc<Upstreams>,
 }
 
 /// The search for the settings that name the files of a node.
@@ -142,7 +146,8 @@ impl Search {
     /// The set that names the servers file, or else reads the hosts file, or else could not be read completely.
     fn find<'a>(&'a self, reader: &mut Reader<'a>) -> Option<ResolverSettings> {
         if let Some(delivery) = &self.container {
-            return Some(reader.set_in(delivery));
+            let set = reader.set_in(delivery);
+            return Some(self.with_upstreams(set, reader));
         }
         let (mut best, mut best_rank) = (None, 0);
         for main in reader.main_files() {
@@ -154,7 +159,7 @@ impl Search {
                 _ => u8::from(set.problem.is_some()),
             };
             if rank > best_rank {
-                (best, best_rank) = (Some(set), rank);
+                (best, best_rank) = (Some(self.with_upstreams(set, reader)), rank);
             }
         }
         best
@@ -419,6 +424,8 @@ struct Reader<'a> {
     marks: Marks,
     /// The set so far.
     found: ResolverSettings,
+    /// All arguments of Debian's service, if the last set is that of this service.
+    arguments: Settings,
     /// Whether a file of the set exists.
     has_file: bool,
     bytes: usize,
@@ -431,6 +438,7 @@ impl<'a> Reader<'a> {
             container: None,
             marks: Marks::new(),
             found: ResolverSettings::default(),
+            arguments: Settings::default(),
             has_file: false,
             bytes: 0,
         }
@@ -464,8 +472,10 @@ impl<'a> Reader<'a> {
     /// The set that begins with one of [`Self::main_files`].
     fn set_of(&mut self, main: &Path) -> ResolverSettings {
         let mut options = format!("conf-file={}\n", main.display());
+        self.arguments = Settings::default();
         if main == Path::new(USUAL) {
-            self.found.settings = self.dhcp_arguments();
+            self.arguments = self.debian_arguments();
+            self.found.settings = self.arguments.only(Directive::concerns_dhcp);
             options += DEBIAN;
         }
         let is_pihole = main == Path::new(PIHOLE);
@@ -475,8 +485,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The arguments of Debian's service that concern DHCP: those of its process, or else those for its next start.
-    fn dhcp_arguments(&mut self) -> Settings {
+    /// The arguments of Debian's service: those of its process, or else those for its next start.
+    fn debian_arguments(&mut self) -> Settings {
         self.look_at(Path::new(DNSMASQ.pid_file));
         let defaults = text(&self.look_at(Path::new(DEBIAN_DEFAULTS)));
         let running = running_arguments(self.root);
@@ -491,8 +501,7 @@ impl<'a> Reader<'a> {
             .or_else(next)
             .unwrap_or_default()
             .split(['\0', ' ', '"', '\'']);
-        let all = Settings::of_arguments(words.filter(|it| !it.is_empty()));
-        all.only(Directive::concerns_dhcp)
+        Settings::of_arguments(words.filter(|word| !word.is_empty()))
     }
 
     fn main_files(&mut self) -> Vec<PathBuf> {

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dns::ShortNames;
+use dns::relay::Upstreams;
 use dns::routes::{self, Routes, directives};
 use dnsmasq::Settings;
 use dnsmasq::fallback::AddedLine;
@@ -24,8 +25,9 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::lease_file::has_bytes;
 use super::resolver_settings::{ResolverSettings, short_names};
 use super::{FileMark, Files, Overwrite, current_file};
-use crate::limits::{PORT_TEST_WAIT, SETTINGS_CHECK, SETTINGS_WAIT};
+use crate::limits::{PORT_TEST_WAIT, PORT_WAIT, SETTINGS_CHECK, SETTINGS_WAIT};
 use crate::outputs::{FileKind, check};
+use crate::root;
 
 /// Where the file is, and what its lines depend on besides the hosts.
 #[derive(Clone, Debug)]
@@ -67,6 +69,17 @@ pub enum PortReach {
     Blocked,
 }
 
+/// The lines that [`park`] takes away from the port.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ParkedLines {
+    /// The port is closed.
+    All,
+    /// Queries wait at the port for the next node, so only the names that need no node leave it.
+    Marked,
+}
+
+static NO_UPSTREAMS: Upstreams = Upstreams::NONE;
+
 /// The file, and what is known of it. All methods with `files` block.
 #[derive(Clone, Debug)]
 pub(super) struct Writer {
@@ -92,6 +105,11 @@ impl Writer {
     pub(super) async fn new(mut file: ServersFile) -> Self {
         // Without them, the file gets the missing lines later.
         let _unread = timeout(SETTINGS_WAIT, file.settings.changed()).await;
+        // The root service may have kept the port open since the last process.
+        if root::service().is_some() {
+            let is_open = async { file.is_open.wait_for(|is_open| *is_open).await.is_ok() };
+            let _closed = timeout(PORT_WAIT, is_open).await;
+        }
         Self {
             file,
             mark: None,
@@ -146,7 +164,7 @@ impl Writer {
     ) -> bool {
         if let Some(mut test) = self.file.port_test.take() {
             let found = self.settings();
-            test.update(&self.routes(hosts, found.as_ref().map(|found| &found.settings), &[]));
+            test.update(&self.routes(hosts, found.as_deref(), &[]));
             self.file.port_test = Some(test);
         }
 
@@ -159,7 +177,7 @@ impl Writer {
                 path,
                 &routes::parked(&self.render(files, hosts), *server),
             ),
-            (false, false) => park(files, path, *server),
+            (false, false) => park(files, path, *server, ParkedLines::All),
         };
         self.mark = files.mark(path).ok().flatten();
         self.error = written.clone().err();
@@ -181,7 +199,7 @@ impl Writer {
         let mut text = directives::for_router(hosts, settings.unwrap_or(&unknown), false).records;
         if !text.is_empty() {
             text += &self
-                .routes(hosts, settings, &self.added_lines())
+                .routes(hosts, found.as_deref(), &self.added_lines())
                 .servers_file();
         }
 
@@ -234,7 +252,7 @@ impl Writer {
     fn routes<'a>(
         &'a self,
         hosts: &'a Projection,
-        settings: Option<&'a Settings>,
+        found: Option<&'a ResolverSettings>,
         added_lines: &'a [AddedLine],
     ) -> Routes<'a> {
         Routes {
@@ -242,7 +260,8 @@ impl Writer {
             leases: &[],
             port: self.file.server,
             sample: &self.file.sample,
-            settings,
+            settings: found.map(|found| &found.settings),
+            upstreams: found.map_or(&NO_UPSTREAMS, |found| &found.upstreams),
             added_lines,
             untested: &[],
             local_hosts: self.file.local_hosts,
@@ -257,11 +276,7 @@ impl Writer {
         let routes = Routes {
             leases: &leases,
             untested: self.file.port_test.as_ref().map_or(&[], PortTest::untested),
-            ..self.routes(
-                hosts,
-                found.as_ref().map(|found| &found.settings),
-                &added_lines,
-            )
+            ..self.routes(hosts, found.as_deref(), &added_lines)
         };
         if self.is_blocked(files) {
             routes.blocked_file()
@@ -275,7 +290,12 @@ impl Writer {
 ///
 /// # Errors
 /// Why the file cannot be read or written, with its path.
-pub fn park(files: &dyn Files, path: &Path, server: SocketAddr) -> Result<bool, String> {
+pub fn park(
+    files: &dyn Files,
+    path: &Path,
+    server: SocketAddr,
+    parked: ParkedLines,
+) -> Result<bool, String> {
     match current_file::read(files, path).map_err(|cause| chain(&cause))? {
         Some((_, bytes)) => {
             // A line that another program has added would get the whole file refused.
@@ -284,7 +304,11 @@ pub fn park(files: &dyn Files, path: &Path, server: SocketAddr) -> Result<bool, 
             let own = String::from_iter(
                 lines.filter(|line| check(FileKind::Servers, &[line.as_bytes()]).is_ok()),
             );
-            write(files, path, &routes::parked(&own, server))
+            let new = match parked {
+                ParkedLines::All => routes::parked(&own, server),
+                ParkedLines::Marked => routes::without_marks(&own),
+            };
+            write(files, path, &new)
         }
         None => Ok(false),
     }

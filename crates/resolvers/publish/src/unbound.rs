@@ -26,7 +26,7 @@ use crate::Files;
 use batch::{Batch, Update};
 use control::Version;
 use data_file::DataFile;
-use dns::local_data::{LocalData, Source, Wildcard};
+use dns::local_data::{LocalData, Source, Wildcard, zone_type};
 use dns::local_domain::is_private;
 use dns::name_set::NameSet;
 use dns::own_lines::OwnLine;
@@ -165,6 +165,7 @@ impl<S: Source> Writer<S> {
             }
             self.lacks_zone |=
                 self.settings.depends_on_zone(name) || self.redirects.covers(name, &self.settings);
+            self.lacks_zone |= zone_type(name, &records) != zone_type(name, &[]);
             Some(Update::Add)
         });
         self.schedule_redirects(&inherited.redirects, data);
@@ -207,6 +208,7 @@ impl<S: Source> Writer<S> {
             if old == new && !has_other_zone {
                 return None;
             }
+            self.lacks_zone |= !new.is_empty() && zone_type(name, &new) != zone_type(name, &old);
             if old.is_empty() {
                 self.lacks_zone |=
                     settings.depends_on_zone(name) || redirects.covers(name, settings);

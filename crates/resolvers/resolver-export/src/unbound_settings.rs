@@ -112,7 +112,7 @@ impl<'a> LocalZones<'a> {
             let kind = if self.redirects.contains(name.as_str()) {
                 "redirect"
             } else {
-                "transparent"
+                dns::local_data::zone_type(name, records)
             };
             text += &format!("local-zone: \"{name}.\" {kind}\n");
             text.extend(

@@ -1,11 +1,13 @@
 //! Parks the servers file of a node whose DNS port is about to close, or has closed, and runs the hooks. dnsmasq would
-//! otherwise wait for answers that never come.
+//! otherwise wait for answers that never come. At a stop, a root service keeps the port open for the next node, and parks
+//! the names that need a node only if none comes.
 
 use hosts::error_chain::chain;
 use node_config::Environment;
 use node_config::config::Config;
 use publish::hooks::{Hook, by_hand};
-use publish::{Published, servers_file};
+use publish::servers_file::{self, ParkedLines};
+use publish::{Published, root};
 use raft_store::Identity;
 use raft_store::blocking::run_blocking;
 use std::net::SocketAddr;
@@ -68,10 +70,15 @@ impl Parking {
         );
         let (path, server) = (self.path.clone(), self.server);
         let data_dir = own.is_none().then(|| self.data_dir.clone());
+        let lines = if own.is_some() && root::service().is_some() {
+            ParkedLines::Marked
+        } else {
+            ParkedLines::All
+        };
         // A data directory that cannot be locked has no node either.
         let job = move || match data_dir.map(|it| Identity::is_in_use(&*disk, &it)) {
             Some(Ok(true)) => Err(ParkError::NodeRuns),
-            _ => servers_file::park(&*files, &path, server).map_err(ParkError::File),
+            _ => servers_file::park(&*files, &path, server, lines).map_err(ParkError::File),
         };
         let ended = timeout(WRITE_TIME, run_blocking(self.environment.store.work, job)).await;
         let late = |_| ParkError::File(format!("the disk did not respond within {WRITE_TIME:?}"));

@@ -9,7 +9,8 @@ use crate::resolver::facts::Installation;
 use crate::resolver::step::Step;
 use dns::Zone;
 use dns::derived_lines::{
-    EXEMPTIONS_MAX, exemption, missing_exemptions, missing_trust_anchors, trust_anchor,
+    EXEMPTIONS_MAX, exemption, missing_exemptions, missing_public_anchors, missing_trust_anchors,
+    trust_anchor,
 };
 use dnsmasq::PathOption;
 use hosts::Host;
@@ -217,6 +218,12 @@ impl<'a> Planner<'a> {
             self.line(
                 trust_anchor(&domain),
                 "so its records pass the validation of DNSSEC",
+            );
+        }
+        for domain in missing_public_anchors(&self.settings, zones, &records, &self.facts.names) {
+            self.line(
+                trust_anchor(&domain),
+                "so its local names resolve; DNSSEC no longer validates the public names in it",
             );
         }
     }

@@ -64,6 +64,17 @@ const PERMITTED_MAX: usize = 256;
 const LINK_LOCAL: &[&str] = &["169.254.0.0/16", "fe80::/10"];
 
 impl DnsConfig {
+    /// The address of the sockets that get the queries of the servers file.
+    pub fn socket_for_dnsmasq(&self) -> Option<SocketAddr> {
+        let (_, server) = self.servers_file.as_ref()?;
+        let mut all = self
+            .listen
+            .iter()
+            .copied()
+            .chain(self.only_for_containers());
+        all.find(|address| includes(*address, *server))
+    }
+
     /// The address that the port opens only for this machine and its containers.
     pub fn only_for_containers(&self) -> Option<SocketAddr> {
         self.containers

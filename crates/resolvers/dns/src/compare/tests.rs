@@ -138,6 +138,7 @@ fn a_difference_has_the_first_cause_that_fits() {
 #[test]
 fn answers_with_the_same_final_data_are_equal() {
     for (name, replies, state) in [
+        ("example.org", "A 198.18.0.1", ""),
         ("nas.lan", "", "resolver fails"),
         ("nas.lan", "unasked", "no port"),
         // From the second hosts file, without the CNAME record.

@@ -1,6 +1,7 @@
 //! Keeps the ACME challenges (RFC 8555, section 8.4) of a public domain visible beside its wildcard.
 //!
-//! A client that renews a certificate puts a TXT record into the public zone, and waits until its resolver has it.
+//! A client that renews a certificate puts a TXT record into the public zone, and waits until its resolver has it. A running
+//! node relays each challenge. These lines also work on a router, while the node is stopped, and if it knows no upstream server.
 
 use super::{File, NAMES_MAX, name_and_parents, rows};
 use crate::local_domain::is_private;
@@ -12,27 +13,6 @@ pub(super) struct Challenges {
     pub(super) of_domains: String,
     /// For the names directly below the hosts and CNAME records in the domains.
     pub(super) of_hosts: String,
-}
-
-/// The limit of these lines, for a user whose wildcards for `domains` enter the cluster; `None` if none is public.
-///
-/// An `address=` line forwards the challenge of each name. It also forwards AAAA and HTTPS, which can lead devices to the
-/// public server, and no rule of dnsmasq tells these from TXT.
-pub fn hidden_challenges<'a>(domains: impl IntoIterator<Item = &'a Hostname>) -> Option<String> {
-    let public = domains
-        .into_iter()
-        .filter(|domain| !is_private(domain.as_str()));
-    let public = hosts::sort::set(public);
-    let first = public.first()?;
-    let others = match public.len() - 1 {
-        0 => String::new(),
-        more => format!(" and {}", hosts::counted(more, "more wildcard")),
-    };
-    Some(format!(
-        "a resolver that gets *.{first}{others} from the cluster hides the public `_acme-challenge` records of the \
-         names that are no hosts. If such a name has a certificate of its own, add it as a host, or let its ACME client \
-         ask a public resolver"
-    ))
 }
 
 impl File<'_> {

@@ -11,6 +11,7 @@
 //! `crates/resolvers/resolver-control/receiver/receiver.sh` accepts exactly these forms.
 
 use super::{File, HEADER, NAMES_MAX, Rule, enabled_records};
+use crate::local_domain::is_public;
 use crate::short_names::ShortNames;
 use dnsmasq::{Settings, Value};
 use hosts::limits::CNAMES_MAX;
@@ -93,6 +94,7 @@ impl<'h, 's> Writer<'h, 's> {
                 rules: super::rules(settings),
                 has_settings: true,
                 port: "",
+                relay: None,
             },
         }
     }
@@ -179,6 +181,11 @@ impl<'h, 's> Writer<'h, 's> {
         let is_forwarded = name
             .split_once('.')
             .is_some_and(|(_, domain)| self.file.forwards(domain, true));
+        // The other types of a public name without an address keep their answers, from upstream or from a wildcard.
+        let is_other_record = |form: &Form| matches!(form, Form::Native(_) | Form::Generic(_));
+        if !has_host && is_public(name) && forms.iter().all(is_other_record) {
+            return;
+        }
         if needs_rule || is_forwarded {
             self.file.name(name, "", "");
         }

@@ -1,14 +1,15 @@
 //! Reads the lines that this module writes, and no others. Root checks the files of a node with that.
 
 use super::added_lines::LAST_CHARACTERS;
-use super::{FALLBACK_MARK, MARK};
+use super::{FALLBACK_MARK, MARK, RUNNING_MARK};
 use hosts::Hostname;
 use std::net::IpAddr;
 
 /// The name in a line of a servers file, without its line break; `None` unless it is a route that a node can write.
 pub fn name_in_route(line: &str) -> Option<Hostname> {
     let (pattern, rest) = line.strip_prefix("server=/")?.split_once('/')?;
-    let server = rest.strip_suffix(MARK).or(rest.strip_suffix(FALLBACK_MARK));
+    let mut marks = [MARK, FALLBACK_MARK, RUNNING_MARK].into_iter();
+    let server = marks.find_map(|mark| rest.strip_suffix(mark));
     if !is_server(server.unwrap_or(rest)) {
         return None;
     }

@@ -12,6 +12,7 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
         port: PORT.parse().unwrap(),
         sample: &"port.router-hosts-check.lan".parse().unwrap(),
         settings: settings.as_ref(),
+        upstreams: &Upstreams::new(&settings.clone().unwrap_or_default(), &[]),
         local_hosts,
         has_aliases: true,
         untested: &[],
@@ -28,10 +29,12 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
     routes
 }
 
-/// The lines after the sample and the marker without `server=`, with `P` for the port and `!` for the mark.
+/// The lines after the sample and the marker without `server=`, with `P` for the port `!` for the mark, and `?` for the
+/// mark that parking removes.
 fn short(text: &str) -> String {
     let lines: Vec<_> = text.lines().skip(3).collect();
     let text = lines.join(" ").replace("server=", "").replace(MARK, "!");
+    let text = text.replace(RUNNING_MARK, "?");
     text.replace("127.0.0.1#5300", "P")
 }
 
@@ -133,6 +136,29 @@ fn a_host_is_local_if_its_other_types_would_be_forwarded() {
     let rows =
         "a.b.net A 0.0.0.0; a.b.net A 10.0.0.1; a.b.net AAAA fd00::1; off c.b.net A 10.0.0.1";
     assert_eq!(lines(rows, ""), "/a.b.net/ /*.a.b.net/#");
+}
+
+#[test]
+fn a_public_host_leads_to_the_port_if_the_node_can_relay_its_other_types() {
+    let rows = "a.h.net A 10.0.0.1; a.lan A 10.0.0.2; h.net A 10.0.0.3";
+    let private = "/a.lan/ /*.a.lan/#";
+    let relayed = format!("{private} /h.net/P? /*.h.net/# /a.h.net/P! /*.a.h.net/#");
+    let local = format!("{private} /a.h.net/ /*.a.h.net/#");
+    for (settings, expected) in [
+        ("server=10.9.0.1", &relayed),
+        ("server=10.9.0.1\ndnssec\ntrust-anchor=h.net", &relayed),
+        ("server=10.9.0.1\ndnssec", &local),
+        ("server=10.9.0.1@eth0", &local),
+    ] {
+        assert_eq!(&lines(rows, settings), expected, "{settings}");
+    }
+
+    // Without the node, the top of the domain keeps its MX record.
+    let open = file(&projection(rows), Some("server=10.9.0.1"), true);
+    assert_eq!(
+        short(&without_marks(&open)),
+        format!("{private} /*.h.net/# /a.h.net/ /*.a.h.net/#")
+    );
 }
 
 #[test]
@@ -246,6 +272,7 @@ fn a_lease_gets_a_line_as_a_host_does_and_a_router_only_the_lines_of_hosts() {
         port: PORT.parse().unwrap(),
         sample: &"port.router-hosts-check.lan".parse().unwrap(),
         settings: Some(&settings),
+        upstreams: &Upstreams::new(&settings, &[]),
         local_hosts: true,
         has_aliases: true,
         untested: &[],
@@ -360,5 +387,5 @@ fn an_added_line_answers_only_while_it_is_current_and_the_port_is_parked() {
 #[test]
 fn the_boot_script_of_openwrt_knows_the_marks() {
     let text = include_str!("../../../../../deploy/openwrt/router-hosts-names.init");
-    assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
+    assert!(text.contains(MARK) && text.contains(FALLBACK_MARK) && text.contains(RUNNING_MARK));
 }

@@ -1,11 +1,13 @@
-//! The servers file, which is written with the hosts file.
+//! The servers file, which is written with the hosts file, and the wait for the static leases: one run of the hooks
+//! delivers all files.
 
 use super::{Output, blocking};
 use crate::PublishError;
+use crate::limits::RESERVATIONS_WAIT;
 use crate::servers_file::Cause;
-use hosts::Projection;
+use hosts::{Difference, Host, Projection};
 use std::sync::Arc;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tracing::warn;
 
 impl Output {
@@ -42,6 +44,25 @@ impl Output {
         let (is_written, writer) = blocking(self.options.work, job).await?;
         *servers = writer;
         Ok(is_written)
+    }
+
+    /// Waits for the file with the static leases, if the last change of `hosts` is new, and is about one.
+    pub(super) async fn until_reserved(&mut self, hosts: &Projection) {
+        let revision = hosts.revision();
+        let is_new = revision > self.published.borrow().revision;
+        let Some(reserved) = &mut self.options.reserved else {
+            return;
+        };
+        let change = hosts.change_at(revision);
+        let differences = change.and_then(|change| change.differences.as_deref());
+        let lease_of = |row: &Option<Arc<Host>>| row.as_ref()?.reservation();
+        let has_other_lease =
+            |Difference { before, after }: &Difference| lease_of(before) != lease_of(after);
+        if is_new && differences.unwrap_or_default().iter().any(has_other_lease) {
+            let is_written = async { reserved.wait_for(|last| *last >= revision).await.is_ok() };
+            // Its writer then starts the hooks by itself.
+            let _late = timeout(RESERVATIONS_WAIT, is_written).await;
+        }
     }
 
     /// Updates only the servers file and the aliases, whatever the state of the hosts file is.

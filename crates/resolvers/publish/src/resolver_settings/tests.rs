@@ -47,6 +47,35 @@ impl Machine {
 }
 
 #[test]
+fn the_upstream_servers_follow_the_file_that_dnsmasq_reads() {
+    let mut machine = Machine::with(&[
+        ("/etc/dnsmasq.conf", "servers-file=/own"),
+        (
+            "/etc/resolv.conf",
+            "nameserver 127.0.0.1\nnameserver 10.0.0.1",
+        ),
+        ("/run/dnsmasq/resolv.conf", "nameserver 10.0.0.3"),
+    ]);
+    let mut servers_after = |path, text| {
+        machine.put(path, text);
+        let port = "127.0.0.1:5300".parse().unwrap();
+        let servers = machine.look().unwrap().upstreams.servers("a.net", port);
+        Vec::from_iter(servers.iter().map(|server| server.ip().to_string())).join(" ")
+    };
+    assert_eq!(servers_after("/etc/hosts", ""), "10.0.0.1");
+    assert_eq!(
+        servers_after("/etc/resolv.conf", "nameserver 10.0.0.2"),
+        "10.0.0.2"
+    );
+    let arguments = "DNSMASQ_OPTS=\"-r /run/dnsmasq/resolv.conf\"";
+    assert_eq!(servers_after(DEBIAN_DEFAULTS, arguments), "10.0.0.3");
+    assert_eq!(
+        servers_after("/etc/dnsmasq.conf", "servers-file=/own\nno-resolv"),
+        ""
+    );
+}
+
+#[test]
 fn a_deleted_file_needs_a_restart_and_the_swap_file_of_an_editor_does_not() {
     let machine = Machine::with(&[("/d/a", ""), ("/pid", "")]);
     let [directory, file, pid] = ["d", "d/a", "pid"].map(|it| machine.root.path().join(it));

@@ -6,6 +6,7 @@
 use super::control::{self, Command, Error, Version};
 use super::redirects::{REDIRECT, Redirects};
 use super::settings::{Settings, domains_of};
+use dns::local_data::zone_type;
 use hosts_formats::unbound::ZoneType;
 use std::path::Path;
 
@@ -119,7 +120,7 @@ impl Batch {
             Update::Amend(_) => false,
             Update::Replace => true,
         };
-        self.set_zone(name, "transparent", has_gap);
+        self.set_zone(name, zone_type(name, records), has_gap);
     }
 
     /// After [`Self::add`], ends the wildcard of `domain`. Only the removal of a zone ends its override from the file, so a
