@@ -3,11 +3,13 @@
 //! ```text
 //! node ── one connection for each request ──► a thread ──► check ──► the same code as in a node without the service
 //!      ── one connection that stays ────────► at its end, the servers file is parked
+//!      ── one with the DNS sockets ────────► at its end, queries wait for the next node
 //! ```
 //!
 //! It assumes that the node is compromised. Each path and each command is from root's `node.toml`, or from the settings of
 //! the resolver. `publish::root` has the protocol. The job runs on the main thread.
 
+mod dns_sockets;
 mod handlers;
 mod reach;
 mod setup;
@@ -30,7 +32,8 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as
 use std::os::unix::net::{UnixDatagram, UnixListener};
 use std::path::Path;
 use std::sync::Arc;
-use std::{env, thread};
+use std::{env, process, thread};
+use tokio::signal::unix::{SignalKind, signal};
 
 /// Serves the node of this machine. Any signal may end the process: each write is atomic, or in the journal of the job.
 ///
@@ -67,7 +70,29 @@ pub async fn run(user: &impl User) -> Result<Infallible, Failure> {
             serving.accept(&listener)
         })
         .map_err(|cause| failed(&socket, cause))?;
+
+    // The job blocks this thread during a change.
+    let stopping = Arc::clone(&server);
+    let thread = thread::Builder::new().name("stop".into());
+    thread
+        .spawn(move || exit_at_sigterm(&stopping))
+        .map_err(|cause| failed(&socket, cause))?;
     job::serve(&server.reviews, user).await
+}
+
+/// Ends the process, and leaves no line that leads to a port which only this service has kept open.
+fn exit_at_sigterm(server: &Server) {
+    let received = setup::block_on(async || {
+        signal(SignalKind::terminate())?.recv().await;
+        io::Result::Ok(())
+    });
+    // The signal then ends the process by itself.
+    if let Err(cause) = received.flatten() {
+        return tracing::warn!(%cause, "cannot handle SIGTERM");
+    }
+    server.stop();
+    node_config::logging::flush();
+    process::exit(0);
 }
 
 /// Refuses to run the node of this machine as root if its data belong to another user. Root would trust that directory, and

@@ -1,5 +1,6 @@
 //! Accepts the connections of the node, and answers the request on each in a thread of its own.
 
+use super::dns_sockets::KeptSockets;
 use super::setup::{Setup, block_on};
 use super::sources::Filter;
 use crate::resolver::find::Resolver;
@@ -8,7 +9,8 @@ use node_config::root_folders;
 use parking_lot::Mutex;
 use publish::outputs::FileKind;
 use publish::root::message::{self, NO_BODY};
-use publish::root::{PiholeRequest, Request, VoteOperation};
+use publish::root::{DnsSockets, PiholeRequest, Request, VoteOperation};
+use publish::servers_file::ParkedLines;
 use publish::{Files as _, Overwrite, Work, readable, resolver_settings, unbound};
 use resolving::following::is_tracked;
 use resolving::leases::container_claims;
@@ -32,6 +34,7 @@ pub(super) struct Server {
     setup: Mutex<Option<Arc<Setup>>>,
     /// The number of connected nodes. A second one ends at once, because it cannot lock the data.
     nodes: Mutex<usize>,
+    dns_sockets: KeptSockets,
     /// For each of [`FileKind::ALL`]. A lock is taken before the content is read, which limits the memory.
     writing: [Mutex<()>; FileKind::ALL.len()],
     running_hook: Mutex<()>,
@@ -48,6 +51,7 @@ impl Server {
             config,
             setup: Mutex::default(),
             nodes: Mutex::default(),
+            dns_sockets: KeptSockets::default(),
             writing: Default::default(),
             running_hook: Mutex::default(),
             connections: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
@@ -63,7 +67,7 @@ impl Server {
             .ok()?;
         let is_edited = setup.prepare();
         // A node that has outlasted the last service is about to connect again.
-        let is_parked = !setup.is_port_open() && setup.park();
+        let is_parked = !setup.is_port_open() && setup.park(ParkedLines::All);
         if !is_edited && !is_parked {
             return None;
         }
@@ -71,6 +75,18 @@ impl Server {
             tracing::warn!(%error, "the container keeps its old files");
         }
         Resolver::find(None).map(|_| Arc::new(setup))
+    }
+
+    /// Closes the kept sockets, and parks the servers file unless a node still has them.
+    pub(super) fn stop(&self) {
+        let setup = self.setup.lock().clone();
+        let has_kept = self.dns_sockets.take().is_some();
+        if let Some(setup) = setup
+            && has_kept
+            && !setup.is_port_open()
+        {
+            self.park(&setup, || Some(ParkedLines::All));
+        }
     }
 
     pub(super) fn accept(self: &Arc<Self>, listener: &UnixListener) -> ! {
@@ -127,6 +143,8 @@ impl Server {
 
         match request {
             Request::Hello(name) => self.attend(stream, &name),
+            Request::KeepDnsSockets => self.keep_dns_sockets(setup()?, stream),
+            Request::TakeDnsSockets => DnsSockets::send(self.dns_sockets.take().as_deref(), stream),
             Request::Put(output, overwrite) => self.put(setup()?, stream, output, overwrite),
             Request::Clean(output) => answer(stream, || {
                 let _writing = self.writing(output).lock();
@@ -198,20 +216,46 @@ impl Server {
             self.reload_later(Arc::clone(&setup));
         }
         *self.setup.lock() = Some(Arc::clone(&setup));
+        self.dns_sockets.close_unless_configured(&setup.config);
 
         *self.nodes.lock() += 1;
         let ended = answer(stream, || Ok(setup.files.outputs())).and_then(|()| echo(stream));
+        self.park(&setup, || {
+            let mut nodes = self.nodes.lock();
+            *nodes -= 1;
+            let lines = if self.dns_sockets.is_empty() {
+                ParkedLines::All
+            } else {
+                ParkedLines::Marked
+            };
+            (*nodes == 0).then_some(lines)
+        });
+        ended
+    }
+
+    /// Keeps the sockets that follow the request, until [`RESTART_TIME`] after the end of the connection.
+    fn keep_dns_sockets(&self, setup: &Setup, stream: &mut UnixStream) -> io::Result<()> {
+        let sockets = DnsSockets::receive(stream)?.ok_or(ErrorKind::InvalidData)?;
+        let sockets = Arc::downgrade(&self.dns_sockets.keep(sockets, &setup.config)?);
+        let _ended = echo(stream);
+        thread::sleep(RESTART_TIME);
+
+        self.park(setup, || {
+            self.dns_sockets.has(&sockets).then_some(ParkedLines::All)
+        });
+        self.dns_sockets.close(&sockets)
+    }
+
+    /// Parks the `lines` of the servers file, if any, and runs the hooks after a change.
+    fn park(&self, setup: &Setup, lines: impl FnOnce() -> Option<ParkedLines>) {
         let is_parked = {
             // A write that the node has begun comes first, and the next node waits for the end of this one.
             let _writing = self.writing(FileKind::Servers).lock();
-            let mut nodes = self.nodes.lock();
-            *nodes -= 1;
-            *nodes == 0 && setup.park()
+            lines().is_some_and(|lines| setup.park(lines))
         };
         if is_parked {
-            self.reload(&setup);
+            self.reload(setup);
         }
-        ended
     }
 
     fn put(
@@ -354,6 +398,9 @@ fn peer_user(_: &UnixStream) -> io::Result<Option<u32>> {
 const CONNECTIONS_MAX: usize = 48;
 
 const VOTES_MAX: usize = 16;
+
+/// How long queries wait for the next node. systemd starts one 2 s after a crash, and a device gives up after 5 s.
+const RESTART_TIME: Duration = Duration::from_secs(4);
 
 /// How long the node may pause within a request, or while it reads an answer.
 const TRANSFER_TIME: Duration = Duration::from_secs(30);

@@ -12,7 +12,8 @@ use parking_lot::Mutex;
 use publish::hooks::{Action, Ended, Event, Hook, RealShell, by_hand, checked_facts};
 use publish::outputs::{CheckedFiles, FileKind};
 use publish::root::{self, HookCall};
-use publish::{Overwrite, Published, RealFiles, ReplaceError, Replaced, servers_file};
+use publish::servers_file::{self, ParkedLines};
+use publish::{Overwrite, Published, RealFiles, ReplaceError, Replaced};
 use rustix::io::Errno;
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind};
@@ -146,8 +147,8 @@ impl Setup {
         servers.any(|(_, port)| TcpStream::connect_timeout(port, CONNECT_TIME).is_ok())
     }
 
-    /// Parks the servers file, and returns whether it has changed.
-    pub(super) fn park(&self) -> bool {
+    /// Parks these `lines` of the servers file, and returns whether it has changed.
+    pub(super) fn park(&self, lines: ParkedLines) -> bool {
         let Some((_, port)) = self
             .config
             .dns
@@ -159,7 +160,7 @@ impl Setup {
         let path = self
             .path(FileKind::Servers)
             .map_err(|cause| cause.to_string());
-        match path.and_then(|path| servers_file::park(&self.files, path, *port)) {
+        match path.and_then(|path| servers_file::park(&self.files, path, *port, lines)) {
             Ok(false) => false,
             Ok(true) => {
                 tracing::info!("the servers file is parked");

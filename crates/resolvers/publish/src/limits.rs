@@ -77,6 +77,15 @@ pub(crate) const OTHER_OUTPUT_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Names outside the block that a warning lists; it counts the rest.
 pub(crate) const SHADOWS_SHOWN: usize = 5;
 
+/// How long the status names an edit in the block that was undone: a deployment at night is seen in the morning.
+pub(crate) const UNDONE_EDIT_SHOWN: Duration = Duration::from_hours(24);
+
+/// The lines of a block that the second hosts file repeats. A larger block would double a long reload of dnsmasq.
+pub(crate) const REPEATED_LINES_MAX: usize = 10_000;
+
+/// How long the hooks for a changed static lease wait for its file, which takes about 100 ms.
+pub(crate) const RESERVATIONS_WAIT: Duration = Duration::from_millis(500);
+
 /// How long a write waits for the flush of the commit index: a hung disk of the log must not hold back the hosts file.
 pub(crate) const COMMIT_FLUSH_WAIT: Duration = Duration::from_secs(1);
 
@@ -87,7 +96,10 @@ pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
 pub(crate) const PORT_TEST_WAIT: Duration = Duration::from_secs(2);
 
 /// How long the first write of a node waits for these settings. They take milliseconds, unless a disk hangs.
-pub(crate) const SETTINGS_WAIT: Duration = Duration::from_secs(1);
+pub const SETTINGS_WAIT: Duration = Duration::from_secs(1);
+
+/// The same for the DNS port, which opens as soon as it has these settings.
+pub(crate) const PORT_WAIT: Duration = Duration::from_secs(1);
 
 /// The same for the entries of a followed resolver.
 pub(crate) const ENTRIES_WAIT: Duration = Duration::from_secs(3);

@@ -5,6 +5,7 @@
 //! In any other process, and in the service itself, the same function does the work.
 
 mod client;
+mod dns_sockets;
 mod files;
 pub(crate) mod io_error;
 pub mod message;
@@ -12,6 +13,7 @@ mod request;
 mod shell;
 
 pub use client::{Client, PendingReply};
+pub use dns_sockets::DnsSockets;
 pub use files::RootFiles;
 pub use request::{HookCall, PiholeRequest, PiholeVersion, Request, VoteOperation};
 pub use shell::{RootShell, run_hook};

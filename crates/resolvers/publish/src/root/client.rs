@@ -104,7 +104,7 @@ impl Client {
     /// # Errors
     /// That of the link.
     pub fn begin(&self, request: &Request) -> io::Result<PendingReply> {
-        let Call { stream, .. } = self.send(request, NO_BODY)?;
+        let stream = self.open_with(request)?;
         stream.set_nonblocking(true)?;
         Ok(PendingReply {
             stream: tokio::net::UnixStream::from_std(stream)?,
@@ -131,6 +131,11 @@ impl Client {
         let mut link = self.link.clone();
         link.mark_unchanged();
         link
+    }
+
+    /// The connection after a request without a body.
+    pub(super) fn open_with(&self, request: &Request) -> io::Result<UnixStream> {
+        Ok(self.send(request, NO_BODY)?.stream)
     }
 
     fn send(&self, request: &Request, body: Content<'_>) -> io::Result<Call> {

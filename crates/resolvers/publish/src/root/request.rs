@@ -17,6 +17,10 @@ pub enum Request {
     /// A node with this name begins to run. The answer has the [`Outputs`](crate::outputs::Outputs). The connection stays,
     /// and each byte on it comes back. Its end parks the servers file.
     Hello(String),
+    /// Gives the service the [`DnsSockets`](super::DnsSockets). The connection stays while the node reads them.
+    KeepDnsSockets,
+    /// Takes those of the last node.
+    TakeDnsSockets,
     /// Writes the body into a file, as [`CheckedFiles::put`](crate::outputs::CheckedFiles::put).
     Put(FileKind, Overwrite),
     /// Removes the temporary files beside a file.
