@@ -55,34 +55,36 @@ fn a_line_changes_only_the_answers_for_its_own_name() {
          music.example.com A NOERROR 10.0.0.7; music.example.com AAAA NOERROR; music.example.com HTTPS NOERROR;\
          cdn.music.example.com AAAA NOERROR 2001:2::1; git.corp.example.net AAAA NOERROR;\
          x.git.corp.example.net A NOERROR 198.18.0.2; example.com MX NOERROR mx.example.com.;\
-         example.org TXT NOERROR \"spf\"; www.example.org A NOERROR 198.18.0.1;\
+         example.org TXT NOERROR \"spf\"; example.org A NOERROR 198.18.0.1; example.com AAAA NOERROR; www.example.org A NOERROR 198.18.0.1;\
          99.0.0.10.in-addr.arpa PTR NOERROR nas.lan.; _ipp._tcp.lan PTR NOERROR p._ipp._tcp.lan.;\
          x.nas.lan A NXDOMAIN; x.work.lan A NXDOMAIN",
     );
     // Neither a device nor the check of the node makes dnsmasq note that the target of a CNAME has no address.
     machine.run("router-hosts record add shop.lan CNAME shop.example.net --wait=published");
-    answers(&machine, "shop.lan A NOERROR shop.example.net.");
+    answers(
+        &machine,
+        "shop.lan A NOERROR 198.18.0.1; shop.lan CNAME NOERROR shop.example.net.",
+    );
     let target = "dig +short @127.0.0.1 shop.example.net | grep -x 198.18.0.1";
     machine.run(&format!(
-        "{target}; systemctl restart dnsmasq; dig +tcp @127.0.0.1 shop.lan; {target}
+        "{target}; systemctl restart dnsmasq; dig +tcp +short @127.0.0.1 shop.lan | grep -x 198.18.0.1; {target}
         echo neg-ttl=60 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
         dig @127.0.0.1 shop.lan; router-hosts explain shop.lan | grep shop.example.net; {target}"
     ));
     // Nor does a router that forwards to this dnsmasq.
     machine.run(
         "dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -u nobody -x /run/router.pid -p 5403 -S 127.0.0.1#5401 -S /lan/127.0.0.1
-        dig +short @127.0.0.1 -p 5403 shop.lan | grep -x shop.example.net.
+        dig +short @127.0.0.1 -p 5403 shop.lan | grep -x 198.18.0.1
         dig +short @127.0.0.1 -p 5403 shop.example.net | grep -x 198.18.0.1",
     );
-    // These options keep even a TTL of 0.
-    machine.run("printf '%s\\n' min-cache-ttl=60 use-stale-cache >>/etc/dnsmasq.conf");
-    machine.until("dig +tcp @127.0.0.1 -p 5300 shop.lan | grep 'flags:.* tc'");
-    machine.run(&format!(
-        "systemctl restart dnsmasq; dig +tcp @127.0.0.1 shop.lan
-        router-hosts explain shop.lan | grep shop.example.net; {target}
-        sed -i '/cache/d' /etc/dnsmasq.conf"
-    ));
-    let aliases = machine.run(&format!("grep -v '^#' {SECOND_FILE}"));
+    // These options keep even a TTL of 0, which a CNAME has whose target gets no address.
+    machine.run(
+        "router-hosts record add gone.lan CNAME gone.example.net --wait=published
+        printf '%s\\n' min-cache-ttl=60 use-stale-cache local=/gone.example.net/ >>/etc/dnsmasq.conf",
+    );
+    machine.until("dig +tcp @127.0.0.1 -p 5300 gone.lan | grep 'flags:.* tc'");
+    machine.run("sed -i '/cache/d' /etc/dnsmasq.conf");
+    let aliases = machine.run(&format!("sed '/^# The hosts/,$d; /^#/d' {SECOND_FILE}"));
     assert_eq!(aliases, "10.0.0.5 nas.lan files\n");
 
     // The file follows the settings without a change of hosts.
@@ -154,13 +156,19 @@ fn no_query_waits_for_a_port_that_is_closed() {
     answers(&machine, &parked);
 
     // Another program has the port, and would give a wrong answer.
-    machine.run(
-        "dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -x /run/other.pid -p 5300 -A /#/10.6.6.6
-        systemctl restart router-hosts",
+    machine.until(
+        "dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -x /run/other.pid -p 5300 -A /#/10.6.6.6",
     );
+    machine.run("systemctl restart router-hosts");
     machine.until("router-hosts host add new.lan 10.0.0.7 --wait");
     answers(&machine, &format!("new.lan AAAA NOERROR; {parked}"));
     machine.run("kill $(cat /run/other.pid)");
+    answers(&machine, &running);
+
+    // The root service ends while it keeps the port for the next node.
+    machine.run("systemctl stop router-hosts router-hosts-root");
+    answers(&machine, &parked);
+    machine.run("systemctl restart router-hosts");
     answers(&machine, &running);
 
     // After a power cut, the root service parks the lines of the last run.
@@ -169,6 +177,79 @@ fn no_query_waits_for_a_port_that_is_closed() {
     ));
     answers(&machine, &parked);
     assert_eq!(inode(), before);
+}
+
+/// Asks for a new name below `web.lan` every 20 ms, once, until /run/enough exists. Writes each result to /run/asked.
+const DEVICE: &str = r#"(while [ ! -e /run/enough ]; do
+    dig @127.0.0.1 +tries=1 +time=5 +short "n$(date +%N).web.lan" | tail -n 1 | grep . || echo failed
+    sleep 0.02
+done >/run/asking; mv /run/asking /run/asked) </dev/null >/dev/null 2>&1 &"#;
+
+#[test]
+fn no_query_for_a_wildcard_cname_fails_during_ten_restarts_of_the_node() {
+    let machine = with_rows("nas.lan 10.0.0.5; git.example.com 10.0.0.6; *.web.lan CNAME nas.lan");
+    answers(&machine, "x.web.lan A NOERROR 10.0.0.5");
+    // The new service gets the sockets from the running node.
+    machine.run("systemctl restart router-hosts-root");
+    machine.until("ss -Hulnp sport = 5300 | grep \"pid=$(cat /run/router-hosts-root.pid),\"");
+
+    machine.run(DEVICE);
+    for _ in 0..10 {
+        machine.run("systemctl restart router-hosts");
+        machine.until(&format!("grep '^server=/git.example.com/127' {SERVERS}"));
+    }
+    machine.run("touch /run/enough");
+    machine.until("test -e /run/asked");
+    let asked = machine.run("cat /run/asked");
+    let is_right = asked.lines().all(|answer| answer == "10.0.0.5");
+    assert!(is_right && asked.lines().count() > 10, "{asked}");
+}
+
+#[test]
+fn a_change_sends_one_signal_and_the_hosts_outlast_an_edit_of_their_file() {
+    let machine = Machine::boot();
+    machine.run(&format!(
+        "{UPSTREAM}; echo '{SETTINGS}\nlog-facility=/run/dnsmasq.log\ndhcp-range=10.0.0.100,10.0.0.200' >/etc/dnsmasq.conf
+        ip address add 10.0.0.1/24 dev lo; systemctl restart dnsmasq
+        router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave
+        router-hosts host add nas.lan 10.0.0.5 --wait=answering"
+    ));
+    // A last change shows that no signal for those before it is still due.
+    let signals = || machine.run("grep -c 'read /etc/hosts' /run/dnsmasq.log");
+    let before: usize = signals().trim().parse().unwrap();
+    let changes = [
+        "host add git.example.com 10.0.0.6",
+        "host add tv.lan 10.0.0.7 --mac 00:00:5e:00:53:07",
+        "record add files.lan CNAME nas.lan",
+        "host update tv.lan --ip 10.0.0.8",
+        "host add printer.lan 10.0.0.9",
+    ];
+    for change in changes {
+        machine.run(&format!("router-hosts {change} --wait=answering"));
+    }
+    assert_eq!(signals().trim(), (before + changes.len()).to_string());
+
+    // A deployment replaces the file, and reloads dnsmasq before the node can act.
+    machine.run(
+        "node=$(cat /run/router-hosts.pid); kill -STOP $node
+        echo '127.0.0.1 localhost deployed' >/etc/hosts; kill -HUP $(cat /run/dnsmasq/dnsmasq.pid)",
+    );
+    answers(
+        &machine,
+        "deployed A NOERROR 127.0.0.1; nas.lan A NOERROR 10.0.0.5",
+    );
+    machine.run("kill -CONT $(cat /run/router-hosts.pid)");
+    machine.until("grep printer.lan /etc/hosts");
+
+    let undone = "an edit of printer.lan in the node.s block of /etc/hosts was undone";
+    machine.run("sed -i 's/^10.0.0.9 /10.0.0.99 /' /etc/hosts");
+    machine.until(&format!("router-hosts status -f table | grep '{undone}'"));
+    machine.run("router-hosts host update printer.lan --ip 10.0.0.99 --wait=answering");
+    answers(&machine, "printer.lan A NOERROR 10.0.0.99");
+    machine.run(&test_support::script::lacks(
+        "router-hosts status -f table",
+        "was undone",
+    ));
 }
 
 #[test]
@@ -188,7 +269,7 @@ fn a_drain_waits_for_the_reload_of_dnsmasq() {
 
 #[test]
 fn a_hook_that_hangs_is_ended_at_a_stop_and_a_node_that_leaves_has_no_lines() {
-    let machine = with_rows("*.apps.lan A 10.0.0.9");
+    let machine = with_rows("*.apps.lan A 10.0.0.9; git.example.com 10.0.0.5");
     machine.run(
         r#"printf '[[hooks.on_success]]\nname = "slow"\ncommand = "test ! -e /run/hang || sleep 600"\ntimeout = "1s"\n' \
             >>/etc/router-hosts/node.toml

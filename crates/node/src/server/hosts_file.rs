@@ -64,6 +64,10 @@ impl HostsFile {
                 own: own.subscribe(),
                 servers_file,
                 alias_file: leases.second_file.clone(),
+                reserved: config
+                    .reservations
+                    .as_ref()
+                    .map(|_| leases.reserved.subscribe()),
                 mode: config.hosts_mode,
                 comments: config.comments,
                 site: config.site.clone(),

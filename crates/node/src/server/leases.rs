@@ -96,6 +96,7 @@ pub(super) fn reservations(
         entries: channels.file.entries.subscribe(),
         published: channels.file.published.subscribe(),
         settings: channels.resolver.settings.subscribe(),
+        reserved: channels.leases.reserved.clone(),
         run_hooks: Arc::clone(&channels.hooks.run_again),
         status,
     })

@@ -6,13 +6,14 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use hosts::{Names, Projection, RenderOptions};
+use hosts::{Hostname, Names, Projection, RenderOptions};
 use hosts_formats::Rendering;
 use hosts_formats::block::{self, Block, InvalidMarkers, Shadows};
-use hosts_formats::render::Header;
+use hosts_formats::render::{self, Header};
 use raft_store::failpoint;
 
 use super::current_file::{self, CurrentFileError, Inside, Surroundings, check_new_block, read};
+use super::output::edited_name;
 use super::{FileHash, FileMark, Files, Mode, Overwrite, ReplaceError, Replaced};
 use identity::uri_name::ClusterId;
 
@@ -62,8 +63,16 @@ pub(super) struct Written {
     pub(super) bytes: usize,
     /// Whether another process had changed the block since this one wrote it.
     pub(super) repaired: bool,
+    /// The edit of a line in the block that this write has undone.
+    pub(super) undone: Option<BlockEdit>,
     /// The copy of the original file, if this write added a block to it.
     pub(super) copy: Option<PathBuf>,
+}
+
+/// An edit inside a block of this cluster.
+pub(super) struct BlockEdit {
+    /// The first name that it has changed, if that is known.
+    pub(super) name: Option<Hostname>,
 }
 
 /// Why an attempt failed.
@@ -167,6 +176,7 @@ impl Attempt {
             Some((mark, inside)) => Surroundings::read(&*self.files, &self.path, mark, inside)?,
             None => None,
         };
+        let mut undone = None;
         let (mark, present, surroundings) = match unchanged {
             Some(surroundings) => (self.mark, self.header, surroundings),
             None => {
@@ -183,6 +193,9 @@ impl Attempt {
                     return Err(WriteFailure::BlockAppeared);
                 }
                 let present = current_file::rendering(found.inside, self.cluster);
+                if present.is_none() {
+                    undone = self.edit_in(found.inside, rendering.as_ref());
+                }
                 let begin = found.before.len();
                 let inside = begin..begin + found.inside.len();
                 (mark, present, Surroundings::of(file, inside))
@@ -212,9 +225,21 @@ impl Attempt {
         let repaired = mark != self.mark && self.header.is_some() && present != self.header;
         result.written = result.written.map(|written| Written {
             repaired,
+            undone,
             ..written
         });
         Ok(result)
+    }
+
+    /// What has happened to a `block` that is no rendering; `None` unless it has the header of this cluster.
+    fn edit_in(&self, block: &[u8], last: Option<&Rendering>) -> Option<BlockEdit> {
+        let header = render::header(block)?;
+        if header.cluster != Some(self.cluster.as_u128()) {
+            return None;
+        }
+        let written = last.filter(|last| last.header() == header);
+        let name = written.and_then(|written| edited_name(&written.text().to_vec(), block));
+        Some(BlockEdit { name })
     }
 
     /// Adds a block to a file without one, or creates the file. Existing lines stay before the block; a file that was a
@@ -323,6 +348,7 @@ impl AttemptResult {
                 not_flushed,
                 bytes,
                 repaired: false,
+                undone: None,
                 copy: None,
             }),
             ..self

@@ -1,7 +1,8 @@
-//! Writes the second hosts file, which has the names of DHCP devices, and after these the aliases of hosts.
+//! Writes the second hosts file: the names of DHCP devices, the aliases of hosts, and a copy of the block in /etc/hosts.
+//! With that copy, dnsmasq keeps the hosts when a deployment replaces /etc/hosts.
 //!
-//! The task of this module writes the first part. The publisher writes the aliases, before the hosts file: both must
-//! change with one run of the hooks. After a start, each part stays as it is until its writer has a text.
+//! The task of this module writes the first part. The publisher writes the aliases before the hosts file, and the copy after
+//! it: all must change with one run of the hooks. After a start, each part stays as it is until its writer has a text.
 //!
 //! The latest text wins, and equal bytes are no write. A failed write keeps the last good file, is reported in
 //! [`LeaseFileState`] and is retried. The file differs between nodes, and is part of no digest.
@@ -13,6 +14,7 @@ use std::sync::Arc;
 use dns::ShortNames;
 use dns::routes::{Alias, aliases};
 use hosts::{Projection, Revision};
+use hosts_formats::Rendering;
 use parking_lot::Mutex;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
@@ -22,7 +24,7 @@ use tracing::{debug, error, info, warn};
 
 use super::backoff::WriteSchedule;
 use super::{FileMark, Files, Overwrite, PublishError, ReplaceError, Work, current_file, reached};
-use crate::limits::{FILE_CHECK, LEASE_FILE_DEBOUNCE};
+use crate::limits::{FILE_CHECK, LEASE_FILE_DEBOUNCE, REPEATED_LINES_MAX};
 use crate::outputs::{FileKind, check};
 use crate::root::Returns;
 
@@ -31,6 +33,7 @@ use crate::root::Returns;
 pub struct LeaseFile {
     path: PathBuf,
     work: Work,
+    repeats_hosts: bool,
     content: Arc<Mutex<Content>>,
 }
 
@@ -39,6 +42,7 @@ pub struct LeaseFile {
 struct Content {
     leases: Option<String>,
     aliases: Option<String>,
+    hosts: Option<String>,
     /// The metadata of the file, if it has these parts.
     mark: Option<FileMark>,
 }
@@ -48,9 +52,14 @@ type Part = fn(&mut Content) -> &mut Option<String>;
 
 const LEASES: Part = |content| &mut content.leases;
 const ALIASES: Part = |content| &mut content.aliases;
+const HOSTS: Part = |content| &mut content.hosts;
 
 /// The line before the aliases, if there are some.
 const ALIASES_HEADER: &str = "# CNAME records that lead to a host.\n";
+
+/// The line before the copy of the hosts. They come last: after a repeated name, dnsmasq may give an address a second
+/// reverse name.
+const HOSTS_HEADER: &str = "# The hosts of the block in /etc/hosts.\n";
 
 /// The state of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -117,12 +126,47 @@ pub async fn run(
 impl LeaseFile {
     /// The file at `path`, which may be a symbolic link. Reading and writing run on `work`.
     pub fn new(path: PathBuf, work: Work) -> Self {
-        let content = Arc::default();
+        let content = Content {
+            hosts: Some(String::new()),
+            ..Content::default()
+        };
         Self {
             path,
             work,
-            content,
+            repeats_hosts: false,
+            content: Arc::new(Mutex::new(content)),
         }
+    }
+
+    /// The same file with a copy of the hosts.
+    #[must_use]
+    pub fn repeating_hosts(mut self) -> Self {
+        self.repeats_hosts = true;
+        self.content = Arc::default();
+        self
+    }
+
+    /// Gives the file the lines of the `block` if it repeats these, and returns whether it was written. The error is a line
+    /// for the status.
+    pub(super) fn set_hosts(&self, files: &dyn Files, block: &Rendering) -> Result<bool, String> {
+        if !self.repeats_hosts {
+            return Ok(false);
+        }
+        let block = block.text();
+        let mut text = String::new();
+        if block.lines() <= REPEATED_LINES_MAX {
+            for line in String::from_utf8_lossy(&block.to_vec()).lines() {
+                let host = line.split('#').next().unwrap_or_default().trim_end();
+                if !host.is_empty() {
+                    text.extend([host, "\n"]);
+                }
+            }
+        }
+        if !text.is_empty() {
+            text.insert_str(0, HOSTS_HEADER);
+        }
+        let written = self.update(files, HOSTS, text);
+        written.map_err(|cause| failure("changes of hosts", &cause))
     }
 
     /// Gives the file the aliases of `hosts`, and returns whether it was written. The error is a line for the status.
@@ -159,18 +203,21 @@ impl LeaseFile {
             content.mark = mark;
             return Ok(false);
         }
-        let is_partial = content.leases.is_none() || content.aliases.is_none();
+        let is_partial =
+            content.leases.is_none() || content.aliases.is_none() || content.hosts.is_none();
         let present = is_partial.then(|| current_file::read(files, path).ok().flatten());
         let (_, old) = present.flatten().unzip();
         let old = String::from_utf8_lossy(old.as_deref().unwrap_or_default());
-        let (leases, aliases) = old.split_at(old.find(ALIASES_HEADER).unwrap_or(old.len()));
+        let (rest, hosts) = old.split_at(old.find(HOSTS_HEADER).unwrap_or(old.len()));
+        let (leases, aliases) = rest.split_at(rest.find(ALIASES_HEADER).unwrap_or(rest.len()));
         // Lines that another program has added would get the whole file refused.
-        let [leases, aliases] = [leases, aliases].map(|part| {
+        let [leases, aliases, hosts] = [leases, aliases, hosts].map(|part| {
             let checked = check(FileKind::Leases, &[part.as_bytes()]);
             checked.map_or("", |()| part)
         });
         let leases = content.leases.as_deref().unwrap_or(leases);
-        let text = [leases, content.aliases.as_deref().unwrap_or(aliases)].concat();
+        let aliases = content.aliases.as_deref().unwrap_or(aliases);
+        let text = [leases, aliases, content.hosts.as_deref().unwrap_or(hosts)].concat();
         let is_written = match is_partial {
             true => text != old,
             false => !has_bytes(files, path, text.as_bytes()),

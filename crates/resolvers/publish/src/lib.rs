@@ -187,6 +187,8 @@ pub struct PublishOptions {
     pub servers_file: Option<servers_file::ServersFile>,
     /// The second hosts file, which gets the aliases of hosts, if the node has one.
     pub alias_file: Option<lease_file::LeaseFile>,
+    /// The last revision in the file with the static leases, if the node has one.
+    pub reserved: Option<watch::Receiver<Revision>>,
     /// Awaited before each write of a large file.
     pub turn: Option<Arc<dyn Turn>>,
 }
@@ -219,6 +221,7 @@ impl PublishOptions {
             written: None,
             servers_file: None,
             alias_file: None,
+            reserved: None,
             turn: None,
         }
     }

@@ -8,6 +8,9 @@
 //! renaming, the node reads it again. The hash of the whole file is calculated only when it is asked for.
 
 mod servers;
+mod undone_edit;
+
+pub(super) use undone_edit::edited_name;
 
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -30,6 +33,7 @@ use super::servers_file::Writer;
 use super::{
     AHEAD, FileHash, FileMark, Files, Mode, PublishError, PublishOptions, Published, Work,
 };
+use undone_edit::UndoneEdit;
 
 /// The hosts file of this node.
 #[derive(Debug)]
@@ -59,6 +63,7 @@ pub(super) struct Output {
     not_flushed: Option<String>,
     /// The warning about the last attempt, if it could not write the aliases.
     aliases_failure: Option<String>,
+    undone: Option<UndoneEdit>,
     servers: Option<Writer>,
 }
 
@@ -109,6 +114,7 @@ impl Output {
             in_place: None,
             not_flushed: None,
             aliases_failure: None,
+            undone: None,
             servers,
             options,
         }
@@ -267,6 +273,11 @@ impl Output {
     /// Checks whether another process has changed the file; if so, a new write is due.
     pub(super) async fn check(&mut self) -> Result<(), PublishError> {
         self.next_check = Instant::now() + self.options.check_every;
+        if let Some(old) = self.undone.take_if(|edit| edit.is_old()) {
+            let warning = old.warning(&self.options.path);
+            self.published
+                .send_modify(|now| now.warnings.retain(|text| *text != warning));
+        }
         let Some(state) = self.state.filter(|state| state.rendering.is_some()) else {
             return Ok(()); // A step is due anyway.
         };
@@ -433,7 +444,9 @@ impl Output {
                 .as_ref()
                 .map(Writer::short_names)
                 .unwrap_or_default();
-            let aliases = alias_file.map_or(Ok(false), |it| it.set_aliases(files, hosts, &short));
+            let second_file = alias_file.as_ref();
+            let mut aliases =
+                second_file.map_or(Ok(false), |file| file.set_aliases(files, hosts, &short));
             let entries = attempt.entries();
             let names = has_reader.then(|| attempt.names());
             let lines = dns::without_node::followed_aliases(hosts);
@@ -442,11 +455,25 @@ impl Output {
                 attempt.projection = Arc::new(view);
             }
             let result = attempt.run(&mut last);
+            // Other hosts than those in the block would give a name two addresses.
+            if let (Ok(_), Some(file), Some(block)) = (&result, second_file, &last) {
+                let repeated = file.set_hosts(&*attempt.files, block);
+                aliases = aliases.and_then(|has_aliases| Ok(repeated? || has_aliases));
+            }
             (entries, names, last, result, servers, has_routes, aliases)
         };
         let (entries, names, last, result, servers, has_routes, aliases) =
             blocking(self.options.work, job).await?;
         (self.rendering, self.servers) = (last, servers);
+        self.undone.take_if(|edit| edit.is_replaced(&projection));
+        let written = result
+            .as_ref()
+            .ok()
+            .and_then(|result| result.written.as_ref());
+        if let Some(edit) = written.and_then(|written| written.undone.as_ref()) {
+            self.undone = Some(UndoneEdit::new(edit.name.clone(), &projection));
+        }
+        self.until_reserved(&projection).await;
         let has_routes = self.add_tested_routes(projection, began).await? || has_routes;
         let is_written = result.as_ref().is_ok_and(|it| it.written.is_some());
         if !is_written && (has_routes || aliases == Ok(true)) {
@@ -548,6 +575,11 @@ impl Output {
         let warnings = self.in_place.clone().into_iter();
         let warnings = warnings.chain(self.not_flushed.clone());
         let warnings = warnings.chain(self.other_failures());
+        let undone = self
+            .undone
+            .iter()
+            .map(|edit| edit.warning(&self.options.path));
+        let warnings = warnings.chain(undone);
         let warnings: Vec<_> = warnings.chain(shadowed(&shadows)).collect();
         self.published.send_modify(|now| {
             now.revision = now.revision.max(revision);

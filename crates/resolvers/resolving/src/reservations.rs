@@ -48,6 +48,8 @@ pub struct ReservationWriter {
     pub published: watch::Receiver<Published>,
     /// The settings of dnsmasq. It gets a first value, or its sender is dropped.
     pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
+    /// Receives the last revision in the file. The hooks of the hosts file wait for it.
+    pub reserved: watch::Sender<hosts::Revision>,
     /// Starts the hooks.
     pub run_hooks: Arc<Notify>,
     /// Receives the state for the status.
@@ -77,6 +79,7 @@ impl ReservationWriter {
                     .map(Arc::new);
             }
             let leases = Arc::clone(&self.leases.borrow_and_update());
+            let revision = applied.projection.revision();
             let has_dhcp = found.as_ref().is_some_and(|it| it.settings.has_dhcp());
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());
             let mut running = Arc::clone(&running).lock_owned().await;
@@ -85,7 +88,10 @@ impl ReservationWriter {
             if self.directory.is_none() && !has_dhcp {
                 self.status.send_replace(None);
             } else if let Some((is_written, now)) = run_blocking(self.work, update).await? {
-                if replace(&mut is_first, false) || is_written {
+                let is_due = replace(&mut is_first, false) || is_written;
+                let writes_before = self.published.borrow().writes;
+                self.reserved.send_replace(revision);
+                if is_due && !self.has_later_write(revision, writes_before).await {
                     self.run_hooks.notify_one();
                 }
                 let problem = now.problem.clone();
@@ -104,6 +110,14 @@ impl ReservationWriter {
                 () = sleep(INTERVAL) => {}
             }
         }
+    }
+
+    /// Waits for the hosts file of `revision`, and returns whether it has had more than `writes`. Its hooks then deliver
+    /// this file, too.
+    async fn has_later_write(&mut self, revision: hosts::Revision, writes: u64) -> bool {
+        let attempted = self.published.wait_for(|file| file.attempted >= revision);
+        let is_later = async { attempted.await.is_ok_and(|file| file.writes > writes) };
+        tokio::time::timeout(HOSTS_FILE_WAIT, is_later).await == Ok(true)
     }
 
     /// Returns whether the file was written, and its state; `None` while the node is behind what it has written before.
@@ -216,6 +230,9 @@ pub(crate) fn with_result(
 
 /// The least time between two writes.
 const PAUSE: Duration = Duration::from_millis(100);
+
+/// How long the hooks for this file wait for the hosts file of the same change.
+const HOSTS_FILE_WAIT: Duration = Duration::from_secs(1);
 
 /// Time between two looks at the file, and at the user's files with reservations.
 const INTERVAL: Duration = Duration::from_secs(3);

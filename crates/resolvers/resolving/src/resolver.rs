@@ -2,7 +2,7 @@
 //!
 //! `dns::check` and `dns::samples` select the names and judge the answers; this task decides when to ask. Each attempt
 //! samples every path that carries names. The task repeats a failed attempt after 50 ms, doubling to 5 s. When idle, it
-//! tests the port every 2 s and asks every 30 s. A path that has failed for 5 s is reported, and the hooks run again. A single
+//! tests the port every 2 s and asks every 30 s. A path that has failed for 5 s is reported, and the hooks run again unless the resolver is silent. A single
 //! name that is wrong for 5 s ends its round instead, and fails only the waits for its own change. A long delivery
 //! to Unbound prolongs both times.
 
@@ -558,6 +558,9 @@ impl Rounds<'_> {
             // The hook has probably failed for lack of the resolver, and its own next run may be minutes away.
             self.task.run_hooks.notify_one();
         }
+        // dnsmasq is silent while it reads a large file, and a further signal would make it begin again.
+        let is_silent = matches!(wrong.get(&Path::Resolver), Some((_, Symptom::Silent)));
+        let may_be_reloading = is_silent && self.task.comparer.router.is_none();
         self.failing = wrong.keys().map(since).collect();
         *self.task.comparer.queries.failing.lock() = wrong.keys().copied().collect();
         let (mut is_repaired, mut is_reported) = (false, false);
@@ -586,7 +589,7 @@ impl Rounds<'_> {
         let (next, pause) = self.hooks;
         if !is_reported {
             self.hooks = (began, HOOK_PAUSES.first);
-        } else if Instant::now() >= next {
+        } else if Instant::now() >= next && !may_be_reloading {
             self.task.run_hooks.notify_one();
             self.hooks = (Instant::now() + pause, HOOK_PAUSES.after(pause));
         }

@@ -176,7 +176,17 @@ async fn a_block_changed_by_another_process_is_repaired_and_counted() {
         let now = publisher.until(|now| now.repairs == n).await;
         assert_eq!(now.writes, n + 1);
         assert_eq!(text(&files), good);
+        let name = ["h1.lan", "added.lan", "added.lan"][usize::try_from(n).unwrap() - 1];
+        let [warning] = &now.warnings[..] else {
+            panic!("{now:?}");
+        };
+        assert!(
+            warning.starts_with(&format!("an edit of {name} ")),
+            "{warning}"
+        );
     }
+    pass(Duration::from_hours(24) + Duration::from_secs(5)).await;
+    assert_eq!(publisher.now().warnings, [""; 0]);
     files.remove(Path::new(PATH));
     publisher.until(|now| now.repairs == 4).await;
     assert_eq!(text(&files).as_bytes(), append(b"", &history.in_block()));

@@ -317,6 +317,22 @@ async fn a_wrong_answer_is_reported_after_five_seconds_and_repeats_the_hooks() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_resolver_that_is_silent_during_a_long_reload_gets_no_second_signal() {
+    Lab::run(async |lab| {
+        lab.set(Behaviour::Silent);
+        lab.write(2, "db.lan A 10.0.0.8");
+        let reload = async {
+            sleep(Duration::from_secs(12)).await;
+            assert!(!lab.state.borrow().wrong.is_empty());
+            lab.answer("db.lan A 10.0.0.8");
+        };
+        let signal = tokio::time::timeout(IDLE, lab.run_hooks.notified());
+        assert!(join(signal, reload).await.0.is_err());
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_short_stop_of_the_resolver_hides_no_difference() {
     for delay in 2..9 {
         Lab::run(async |lab| {

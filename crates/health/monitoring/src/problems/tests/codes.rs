@@ -84,7 +84,7 @@ fn list_values(code: Code) -> [&'static str; 3] {
         Code::ListEditWarning => {
             return [
                 "out.lan to example.com",
-                "example.com is no host or record here: dnsmasq and unbound return this CNAME without an address. Add example.com as a host",
+                "example.com is no host or record here: a resolver can return this CNAME without an address. Add example.com as a host",
                 "",
             ];
         }
