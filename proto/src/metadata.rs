@@ -86,9 +86,18 @@ pub fn warnings(answer: &MetadataMap) -> Vec<String> {
 
 /// The sentences of the [`CONSEQUENCE`]s of an answer.
 pub fn consequences(answer: &MetadataMap) -> Vec<String> {
+    let all = coded_consequences(answer).into_iter();
+    all.map(|(_, sentence)| sentence).collect()
+}
+
+/// The same, each with its code.
+pub fn coded_consequences(answer: &MetadataMap) -> Vec<(hosts::WarningCode, String)> {
     let all = answer.get_all(CONSEQUENCE).into_iter();
-    let sentence = |text: &str| Some(text.split_once(' ')?.1.to_owned());
-    all.filter_map(|it| sentence(&String::from_utf8_lossy(it.as_bytes())))
+    let parse = |text: &str| {
+        let (code, sentence) = text.split_once(' ')?;
+        Some((code.into(), sentence.to_owned()))
+    };
+    all.filter_map(|value| parse(&String::from_utf8_lossy(value.as_bytes())))
         .collect()
 }
 

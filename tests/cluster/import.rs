@@ -234,15 +234,11 @@ fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
     fs::write(file, text).unwrap();
     for words in [&["import", file, "--dry-run"][..], &["import", file]] {
         let done = cli.run(words);
-        assert!(
-            done.stderr
-                .contains("example.com TXT: the cluster now answers"),
-            "{done:?}"
-        );
+        assert!(done.stderr.contains("no longer covers it"), "{done:?}");
         let report = done.json();
         let warnings = report["warnings"].as_array().unwrap();
         let reasons: Vec<_> = warnings.iter().map(|it| &it["reason"]).collect();
-        assert_eq!(reasons, ["UNKNOWN_TARGET", "HIDES_WILDCARD", "HIDES_NAME"]);
+        assert_eq!(reasons, ["UNKNOWN_TARGET", "HIDES_WILDCARD"]);
     }
     // A second import repeats only the warning that forbids deleting the old entry.
     let repeated = run(&["import", file]);

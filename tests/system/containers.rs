@@ -93,10 +93,7 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
                 let printed = host.in_project(&format!("cd {directory}; {command}"));
-                // `OWN_LINE` is a wildcard in a public domain, which the guide's home lacks.
-                let mut warnings = printed.lines().filter(|line| line.contains("warning: "));
-                let is_expected = warnings.all(|line| line.contains("_acme-challenge"));
-                assert!(is_expected, "{command}: {printed}");
+                assert!(!printed.contains("warning: "), "{command}: {printed}");
                 if let Some((_, rest)) = printed.split_once("\"token\": \"") {
                     rest.split('"').next().unwrap().clone_into(&mut invitation);
                 }

@@ -24,6 +24,7 @@ mod offer;
 #[cfg(feature = "node")]
 mod own_node;
 mod prompt;
+mod public_names;
 mod record;
 mod router;
 #[cfg(feature = "node")]

@@ -238,9 +238,12 @@ impl Source {
         let owner = self.owner();
         let (mut rows, _) = client.all_rows(local).await?;
         rows.retain(|row| row.is_owned_by(&owner));
-        let wildcards = rows.iter().filter(|row| row.data.is_wildcard());
-        let limit = dns::routes::hidden_challenges(wildcards.map(|row| &row.hostname));
-        report.warnings.extend(limit);
+        // A node gives each host a route, unless an `address=` line has it, which is also a wildcard.
+        if self.router.is_none() {
+            let wildcards = rows.iter().filter(|row| row.data.is_wildcard());
+            let domains = hosts::sort::set(wildcards.map(|row| row.hostname.clone()));
+            rows.retain(|row| domains.contains(&row.hostname));
+        }
         let is_unbound = self.router.is_none()
             && Resolver::find(None).is_some_and(|resolver| resolver.kind == Kind::Unbound);
         if !is_unbound {

@@ -231,7 +231,7 @@ fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it() {
 }
 
 #[test]
-fn following_says_what_a_public_wildcard_hides_and_which_record_needs_the_node() {
+fn a_new_record_says_whether_it_needs_the_node() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(
@@ -239,9 +239,7 @@ fn following_says_what_a_public_wildcard_hides_and_which_record_needs_the_node()
         &format!("{OWN} address=/home.example.com/10.0.0.20 address=/apps.lan/10.0.0.9"),
     );
     form(&a, &[]);
-    let printed = a.run("router-hosts dns follow --entries read-only -f table 2>&1");
-    let limit = "*.home.example.com from the cluster hides the public `_acme-challenge`";
-    assert!(printed.contains(limit), "{printed}");
+    a.run("router-hosts dns follow --entries read-only");
 
     for (record, needs_node) in [
         ("'*.web.lan' CNAME nas.lan", true),

@@ -5,7 +5,7 @@ mod export;
 use super::host::if_not_exists::{AddOptions, add_if_missing};
 use super::host::patch::with_owner_tag;
 use super::host::{import, read_first::earlier_attempt, view};
-use super::wait;
+use super::{public_names, wait};
 use crate::args::host::Remark;
 use crate::args::record::{Add, Delete, Record, Update};
 use client::output::Output;
@@ -79,12 +79,14 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
     };
     moves.of_addition(client, &record, if_not_exists);
     let request = wait::request(&change, client)?;
+    let shown = public_names::confirm(&record, client).await?;
     let send = async |client: &mut Client| client.add_record(&record, &request.key).await;
-    let (outcome, answer) = if if_not_exists {
+    let (outcome, mut answer) = if if_not_exists {
         add_if_missing(&record, AddOptions::default(), client, send).await?
     } else {
         (Outcome::Added, send(client).await?)
     };
+    answer.value.warnings.retain(|text| !shown.contains(text));
     if !record.is_record() {
         output.note(&format!(
             "note: {name} is a host: `router-hosts host list` shows it"

@@ -1,10 +1,10 @@
 //! Calls of `RecordService`.
 
 use super::hosts::host;
-use super::{Records, each};
-use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View};
+use super::{Hosts, Records, each, start};
+use crate::{Answer, CHANGE, Call, ChangedHost, Client, READ, RequestKey, STREAM, View};
 use hosts::{Host, HostFields, RecordName, RecordType, Revision};
-use proto::records as pb;
+use proto::{metadata, records as pb, v1};
 use reports::failure::Failure;
 
 impl Client {
@@ -22,6 +22,28 @@ impl Client {
         let answer = self.change(&what, key, CHANGE, message, Records::add_record);
         let answer = answer.await?;
         answer.try_map(|added| ChangedHost::new(added.entry, added.warnings))
+    }
+
+    /// The warnings about the public answers that adding `row` would hide. It changes nothing.
+    pub async fn preview_hidden(&mut self, row: &HostFields) -> Result<Vec<String>, Failure> {
+        if !dns::local_domain::is_public(row.hostname.as_str()) {
+            return Ok(Vec::new());
+        }
+        let edit = Some(v1::host_edit::Edit::AddRecord(row.into()));
+        let message = v1::EditHostsRequest {
+            edits: vec![v1::HostEdit { edit }],
+            dry_run: true,
+        };
+        let what = format!("try to add {}", row.name());
+        let call = Call::read(&what, self.limit(READ));
+        let attempt = move |transport, metadata| {
+            start(transport, metadata, message.clone(), Hosts::edit_hosts)
+        };
+        let answer = self.call(call, attempt).await?;
+
+        let warnings = metadata::coded_consequences(answer.metadata()).into_iter();
+        let hiding = warnings.filter(|(code, _)| code.hides_public_answers());
+        Ok(hiding.map(|(_, sentence)| sentence).collect())
     }
 
     /// Changes the parts of a record that `message` names, and returns the record.

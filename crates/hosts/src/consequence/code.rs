@@ -82,6 +82,14 @@ crate::text_enum! {
 }
 
 impl WarningCode {
+    /// Whether a resolver loses public answers that the change is not about.
+    pub const fn hides_public_answers(&self) -> bool {
+        matches!(
+            self,
+            Self::HidesDomain | Self::HidesName | Self::HidesPublicRecords
+        )
+    }
+
     /// Whether a list of a failover name loses its check or its autonomy.
     pub const fn is_loss(&self) -> bool {
         matches!(self, Self::LostCheck | Self::LostAutonomy)

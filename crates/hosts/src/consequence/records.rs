@@ -95,12 +95,12 @@ impl Step<'_> {
     /// The warnings about the present content of an enabled row. `judged` are the names below wildcards that earlier
     /// rows have led to.
     fn of_row(self, row: &Host, judged: &mut BTreeSet<String>) -> Vec<Warning> {
-        let mut warnings = Vec::from_iter(self.hidden_public_records(row));
+        let mut warnings = Vec::new();
         if let Some(target) = row.cname_target() {
             let exists = !self.answering(self.after, &target).is_empty();
             if !exists && !(self.is_leased)(target.as_str()) {
                 let message = format!(
-                    "{target} is no host or record here: dnsmasq and unbound return this CNAME without an address. \
+                    "{target} is no host or record here: a resolver can return this CNAME without an address. \
                      Add {target} as a host"
                 );
                 warnings.push((WarningCode::UnknownTarget, message));
@@ -117,6 +117,12 @@ impl Step<'_> {
             match wildcard_above(self.after, own.as_str()) {
                 // Clients request no address for a name such as `_acme-challenge.apps.lan`.
                 Some((name, _)) if name.starts_with('_') || !judged.insert(name.to_owned()) => {}
+                // A public name without an address keeps those of its wildcard.
+                Some((name, _))
+                    if name == own.as_str()
+                        && is_public_host(name)
+                        && !row.data.is_wildcard()
+                        && !row.data.kind().gives_address() => {}
                 // RFC 4592.
                 Some((name, wildcard)) => {
                     let rows = self.answering(self.after, &Hostname::bound(name));
@@ -134,42 +140,10 @@ impl Step<'_> {
                         warnings.push((WarningCode::HidesWildcard, message));
                     }
                 }
-                None if !row.data.kind().gives_address()
-                    && is_public_host(own.as_str())
-                    && !has_address(&self.after.stored_at(&row.name())) =>
-                {
-                    let name = row.name();
-                    let message = format!(
-                        "the cluster now answers for {name}, so the public addresses of {name} do not resolve. Add \
-                         an address for {name}, or delete the record and keep it in the public zone"
-                    );
-                    let reason = if name.wildcard {
-                        WarningCode::HidesDomain
-                    } else {
-                        WarningCode::HidesName
-                    };
-                    warnings.push((reason, message));
-                }
                 None => {}
             }
         }
         warnings
-    }
-
-    /// What the first wildcard of a public domain hides beside the addresses that it replaces.
-    fn hidden_public_records(self, row: &Host) -> Option<Warning> {
-        let domain = row.hostname.as_str();
-        let is_public_wildcard =
-            row.data.is_wildcard() && row.data.kind().gives_address() && is_public_host(domain);
-        if !is_public_wildcard || !self.before.wildcard_of(domain).is_empty() {
-            return None;
-        }
-        let message = format!(
-            "*.{domain} also hides the public TXT, MX and other records below {domain}. For certificates, a resolver that is \
-             dnsmasq or Pi-hole still forwards _acme-challenge.{domain}, and that label below each host: add a name as a host if it has a \
-             certificate of its own"
-        );
-        Some((WarningCode::HidesPublicRecords, message))
     }
 
     /// The address family that a new name with `rows` lacks, and had from `wildcard`. A CNAME is meant to answer as its target.

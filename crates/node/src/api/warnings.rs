@@ -5,10 +5,10 @@
 //! warnings if they are late.
 
 mod imported;
+mod public_names;
 mod rewrites;
 mod short_names;
 mod ttl;
-mod wildcard_domains;
 mod without_node;
 mod zones;
 
@@ -193,7 +193,6 @@ impl HostsApi {
             let names = leases.as_deref().unwrap_or(&none);
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
             short_names::warn(&mut found, &hosts, &changed, &status);
-            wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
             moving::warn(&mut found, &changed, || status.polled());
             if status.shares_rewrites() {
                 rewrites::warn(&mut found, &changed);
@@ -214,6 +213,7 @@ impl HostsApi {
             } else {
                 zones::warn(&mut found, &hosts, &zones::changed_rows(&changed), &limited);
             }
+            public_names::warn(&mut found, &hosts, &changed, || status.polled());
             let counts = (!found.sites.is_empty()).then(|| hosts_by_site(&hosts));
             (found, counts.unwrap_or_default())
         };

@@ -5,7 +5,7 @@ use super::patch::{Patch, aliases, tags};
 use super::read_first::{self, Target};
 use super::{replace, resolve, wildcard};
 use crate::args::host::{Add, Delete, HostRef, Remark, Update};
-use crate::commands::wait;
+use crate::commands::{public_names, wait};
 use crate::output::UpdatedFields;
 use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, Request, RequestKey, View};
@@ -47,6 +47,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         let request = request.comparing(true);
         return report(Outcome::Updated, answer, request, client, output).await;
     }
+    let shown = public_names::confirm(&host, client).await?;
     let send = async |client: &mut Client| {
         if host.is_record() {
             client.add_record(&host, &request.key).await
@@ -54,7 +55,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
             client.add_expiring(&host, lifetime, &request.key).await
         }
     };
-    let (outcome, answer) = if add.if_not_exists {
+    let (outcome, mut answer) = if add.if_not_exists {
         add_if_missing(
             &host,
             AddOptions {
@@ -68,6 +69,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
     } else {
         (Outcome::Added, send(client).await?)
     };
+    answer.value.warnings.retain(|text| !shown.contains(text));
     report(outcome, answer, request, client, output).await
 }
 
