@@ -188,7 +188,7 @@ def bound(ip):
 silent, looping = bound("127.0.0.3"), bound("127.0.0.4")
 open("/run/looped", "w").close()
 def pass_back(query, client):
-    print(file=open("/run/looped", "a"))
+    print(query, file=open("/run/looped", "a"))
     node = socket.socket(type=socket.SOCK_DGRAM)
     node.sendto(query, ("127.0.0.1", 5300))
     looping.sendto(node.recv(512), client)
@@ -216,8 +216,8 @@ fn the_relay_has_limits_and_serves_only_its_own_machine() {
     machine.run(&format!(
         "{port} @192.168.1.11 photos.home.example.com TXT | grep 'ANSWER: 0'
         {port} @127.0.0.1 www.example.com | grep NXDOMAIN
-        {port} @127.0.0.1 +time=1 x.loop.net TXT | grep SERVFAIL
-        test $(wc -l </run/looped) = 4"
+        {port} @127.0.0.1 +time=1 again.loop.net TXT | grep SERVFAIL
+        test $(grep -c again /run/looped) = 4"
     ));
 
     // The 65th query gets its answer at once, the first one after 3 s, and local names never wait.
