@@ -1,5 +1,7 @@
 //! An OpenWrt without a DHCP server gets the lease file from which its LuCI names devices.
 
+use test_support::script::lacks;
+
 use super::{HOME, Router, dig, first_node, until, until_answers, until_fault};
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
@@ -86,7 +88,7 @@ fn the_lease_file_of_a_dhcp_server_or_in_flash_is_not_touched() {
         &access_point,
         &[NAS, "0 02:00:00:00:00:09 192.168.1.9 tv *"],
     );
-    node.until("! router-hosts status -f json | grep ACCESS_POINT_STALE");
+    node.until(&lacks("router-hosts status -f json", "ACCESS_POINT_STALE"));
 
     // Its key sets no DNS name, and writes only leases.
     node.run("systemctl stop router-hosts");
@@ -119,7 +121,7 @@ fn a_copy_without_dhcp_gets_the_devices_and_does_not_report_them_as_its_leases()
     until_file(&router, &[NAS]);
 
     router.run(SERVE_DHCP);
-    node.until("! router-hosts router list -f json | grep devices");
+    node.until(&lacks("router-hosts router list -f json", "devices"));
     let listed = node.json("router-hosts router list -f json");
     assert_eq!(listed[0]["copy"]["leases"], 0, "{listed}");
     router.run(&format!("echo '{PHONE}' >{LEASES}"));

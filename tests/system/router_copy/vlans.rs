@@ -1,5 +1,7 @@
 //! A VLAN has a domain of its own, and a short name gets the domain of its network.
 
+use test_support::script::lacks;
+
 use super::{Router, first_node, machine, until_answers, until_no_problem};
 use crate::support::Switch;
 
@@ -21,13 +23,13 @@ fn a_router_with_a_vlan_and_hostsdir_shares_each_name_in_the_domain_of_its_netwo
     router.add(&node);
     until_answers(&node, 2, "nas.lan", "192.168.1.8");
     until_answers(&node, 11, "phone.home", "192.168.1.120");
-    node.until("router-hosts status -f json | grep 'cam, cam.iot.home, radio, radio.home)'");
+    node.until("router-hosts status -f json | grep '(cam, cam.iot.home, radio and radio.home)'");
 
     node.run(
         "router-hosts host add radio.home 192.168.1.30 --alias radio
         router-hosts host add cam.iot.home 192.168.20.7 --alias cam",
     );
-    node.until("! router-hosts status -f json | grep NAMES_UNSHARED");
+    node.until(&lacks("router-hosts status -f json", "NAMES_UNSHARED"));
     router.run("rm /etc/hosts; /etc/init.d/dnsmasq restart");
     node.run("router-hosts host delete nas.lan --yes");
     until_answers(&node, 2, "nas.lan cam.iot.home", "192.168.20.7");
