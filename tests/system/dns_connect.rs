@@ -223,7 +223,12 @@ fn a_resolver_that_does_not_answer_the_name_is_not_connected() {
         APPLY,
         &["does not read /etc/hosts, because it has no-hosts"],
     );
-    machine.run(": >/etc/dnsmasq.conf; systemctl restart dnsmasq; chmod 600 /etc/hosts");
+    assert_eq!(machine.run(FILES), before);
+
+    // Unlike the block in /etc/hosts, this file has no copy that dnsmasq could answer from.
+    let machine = with_dnsmasq("", "--hosts /var/lib/names");
+    let before = machine.run(FILES);
+    machine.run("chmod 600 /var/lib/names");
     machine.fails(
         APPLY,
         &[

@@ -273,13 +273,15 @@ fn a_resolver_that_hangs_is_restarted() {
     remedy.ends_it();
 }
 
+/// The file is the node's own: dnsmasq would answer a block in /etc/hosts from its copy.
 fn a_private_hosts_file(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect --entries leave");
-    only.run("router-hosts host add tv.lan 10.0.0.6 --wait=answering; chmod 600 /etc/hosts; systemctl restart dnsmasq");
-    let remedy = Printed::of("ResolverWrong", "the mode of /etc/hosts", &[&only]);
+    let options = "--connect --entries leave --hosts /var/lib/names";
+    let only = node(switch, 11, None, options);
+    only.run("router-hosts host add tv.lan 10.0.0.6 --wait=answering; chmod 600 /var/lib/names; systemctl restart dnsmasq");
+    let remedy = Printed::of("ResolverWrong", "the mode of /var/lib/names", &[&only]);
     only.fails(
         "router-hosts dns connect --apply",
-        &["chmod a+r /etc/hosts"],
+        &["chmod a+r /var/lib/names"],
     );
     remedy.ends_it();
     only.until("dig +short @127.0.0.1 tv.lan | grep 10.0.0.6");
