@@ -171,8 +171,9 @@ fn resolvers(switch: &Switch) {
     second.run("systemctl stop router-hosts-root");
     Printed::of("RootServiceStopped", "root service", &both).ends_it();
 
-    first.run("router-hosts record add '*.apps.lan' A 10.0.0.6");
+    // The record comes last: the job that adds its fallback line could bring the file back.
     second.run("rm /etc/dnsmasq.d/*; systemctl restart dnsmasq; systemctl restart router-hosts");
+    first.run("router-hosts record add '*.apps.lan' A 10.0.0.6");
     Printed::of("ResolverWrong", "the resolver of n12", &both).ends_it();
 
     // Version 0.9 has connected a resolver without DHCP like this.

@@ -188,7 +188,7 @@ done >/run/asking; mv /run/asking /run/asked) </dev/null >/dev/null 2>&1 &"#;
 #[test]
 fn no_query_for_a_wildcard_cname_fails_during_ten_restarts_of_the_node() {
     let machine = with_rows("nas.lan 10.0.0.5; git.example.com 10.0.0.6; *.web.lan CNAME nas.lan");
-    answers(&machine, "x.web.lan A NOERROR 10.0.0.5");
+    answers(&machine, "x.web.lan A NOERROR nas.lan. 10.0.0.5");
     // The new service gets the sockets from the running node.
     machine.run("systemctl restart router-hosts-root");
     machine.until("ss -Hulnp sport = 5300 | grep \"pid=$(cat /run/router-hosts-root.pid),\"");
@@ -210,7 +210,7 @@ fn a_change_sends_one_signal_and_the_hosts_outlast_an_edit_of_their_file() {
     let machine = Machine::boot();
     machine.run(&format!(
         "{UPSTREAM}; echo '{SETTINGS}\nlog-facility=/run/dnsmasq.log\ndhcp-range=10.0.0.100,10.0.0.200' >/etc/dnsmasq.conf
-        ip address add 10.0.0.1/24 dev lo; systemctl restart dnsmasq
+        mkdir /var/lib/misc; ip address add 10.0.0.1/24 dev lo; systemctl restart dnsmasq
         router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave
         router-hosts host add nas.lan 10.0.0.5 --wait=answering"
     ));
@@ -248,7 +248,7 @@ fn a_change_sends_one_signal_and_the_hosts_outlast_an_edit_of_their_file() {
     answers(&machine, "printer.lan A NOERROR 10.0.0.99");
     machine.run(&test_support::script::lacks(
         "router-hosts status -f table",
-        "was undone",
+        "undone",
     ));
 }
 
