@@ -513,10 +513,11 @@ pub fn add<P>(
             is_held_elsewhere || admission::neighbour(address.into(), &new.interface).is_some()
         })
     };
-    let is_held_by_node = others.iter().any(|node| holds(node, address));
+    // The report of a node that has just taken the address may not say so yet.
+    let is_shared = others.iter().any(|node| state_on(node, address).is_some());
     match settings.service {
         Some(service) if replaced.is_some() => {
-            users_keepalived::replace(&settings, service, &new, is_held_by_node, start)?;
+            users_keepalived::replace(&settings, service, &new, is_shared, start)?;
         }
         _ => start()?,
     }
@@ -530,7 +531,7 @@ pub fn add<P>(
     drop(bar);
     if replaced.is_some() {
         user.note("Your keepalived is stopped and disabled.");
-        if !is_held_by_node {
+        if !is_shared {
             user.note(&format!(
                 "Set up its other machines next. Until then, one of them has {address}, too, and the status reports that."
             ));
@@ -713,13 +714,9 @@ fn state_on(node: &NodeStatus, address: Ipv4Addr) -> Option<VipState> {
         .map(|it| it.state)
 }
 
-fn holds(node: &NodeStatus, address: Ipv4Addr) -> bool {
-    let mut all = node.vips.iter();
-    all.any(|vip| vip.is_here && vip.address == address.to_string())
-}
-
 fn is_held(nodes: &[NodeStatus], address: Ipv4Addr) -> bool {
-    nodes.iter().any(|node| holds(node, address))
+    let mut all = nodes.iter().flat_map(|it| &it.vips);
+    all.any(|it| it.is_here && it.address == address.to_string())
 }
 
 /// Whether the node `id` reports that `address` prefers its machine.

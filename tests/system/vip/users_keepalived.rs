@@ -53,7 +53,7 @@ fn there_and_back(length: &str) {
     let [first_mac, second_mac] =
         [&first, &second].map(|machine| machine.run("ip -br link show eth0 | awk '{ printf $3 }'"));
     device.run(&format!(
-        "nft 'table arp test {{ chain input {{ type filter hook input priority 0; ether saddr {first_mac} arp saddr ip 192.168.1.53 drop; }}; }}'
+        "nft 'table arp test {{ chain input {{ type filter hook input priority 0; ether saddr {first_mac} arp operation request arp saddr ip 192.168.1.53 drop; }}; }}'
         ip neigh replace 192.168.1.53 lladdr {second_mac} dev eth0 nud reachable"
     ));
     let added = second.run(ADD);

@@ -141,13 +141,13 @@ impl UsersKeepalived {
     }
 }
 
-/// Stops the user's keepalived, and runs `start`, which starts the service with the addresses `all`. After a failure, the
-/// user's keepalived runs again. Devices keep their answers, except while the service starts on the only machine of `new`.
+/// Stops the user's keepalived, and runs `start`, which starts the service. After a failure, the user's keepalived runs again.
+/// `is_shared` tells that another node has `new`. Without one, devices may get no answers while the service starts.
 pub(super) fn replace(
     settings: &Settings,
     service: Service,
     new: &Vip,
-    is_held_by_node: bool,
+    is_shared: bool,
     start: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let is_here = || Interfaces::list().have(new.address.into());
@@ -160,7 +160,7 @@ pub(super) fn replace(
         }
         if was_here
             && !is_here()
-            && let Err(cause) = keep_answering(new, is_held_by_node)
+            && let Err(cause) = keep_answering(new, is_shared)
         {
             tracing::warn!("devices may get no answers for some seconds: {cause}");
         }
@@ -187,12 +187,12 @@ pub(super) fn replace(
 }
 
 /// Serves the devices that have this machine's MAC for the address, which it has just lost.
-fn keep_answering(new: &Vip, is_held_by_node: bool) -> Result<(), String> {
+fn keep_answering(new: &Vip, is_shared: bool) -> Result<(), String> {
     let Vip {
         address, interface, ..
     } = new;
     // The holder repeats its own announcement only every 5 s.
-    if is_held_by_node && let Some(holder) = admission::neighbour((*address).into(), interface) {
+    if is_shared && let Some(holder) = admission::neighbour((*address).into(), interface) {
         return arp::announce(interface, *address, &holder).map_err(|cause| cause.to_string());
     }
     // The service removes this address at its start.
