@@ -31,7 +31,7 @@ fn a_router_with_a_vlan_and_hostsdir_shares_each_name_in_the_domain_of_its_netwo
     );
     node.until(&lacks("router-hosts status -f json", "NAMES_UNSHARED"));
     router.run("rm /etc/hosts; /etc/init.d/dnsmasq restart");
-    node.run("router-hosts host delete nas.lan --yes");
+    node.run("router-hosts host delete nas.lan");
     until_answers(&node, 2, "nas.lan cam.iot.home", "192.168.20.7");
     until_no_problem(&node);
 }
