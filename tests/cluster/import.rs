@@ -278,7 +278,7 @@ fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
         }
     }
 
-    let many = (0..150).map(|n| format!("cname=mail{n}.lan,mail.example.net\n"));
+    let many = (0..150).map(|n| format!("cname=mail{n}.lan,mail{n}.example.net\n"));
     fs::write(file, many.collect::<Vec<_>>().concat()).unwrap();
     let report = run(&["record", "import", file, "--dry-run"]);
     assert_eq!(report["warnings"].as_array().unwrap().len(), 100);

@@ -208,7 +208,7 @@ impl HostsApi {
                     &imported::rows(&import, &hosts),
                     &limited,
                 );
-                imported::add_unknown_targets(&mut found, &import, &hosts, &is_answered);
+                imported::add_unknown_targets(&mut found, &import, &hosts, &changed, &is_answered);
                 add(&before, &hosts, &mut found);
             } else {
                 zones::warn(&mut found, &hosts, &zones::changed_rows(&changed), &limited);

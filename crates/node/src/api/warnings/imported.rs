@@ -29,12 +29,17 @@ pub(super) fn add_unknown_targets(
     found: &mut Consequences,
     import: &Command,
     state: &Projection,
+    changed: &[Difference],
     is_leased: &dyn Fn(&str) -> bool,
 ) {
     if state.records_len() == 0 {
         return;
     }
-    let cnames = rows(import, state).filter(|row| row.data.kind() == RecordType::CNAME);
+    // `found` has counted these, but may not list them.
+    let added = changed.iter().filter(|change| change.before.is_none());
+    let added = sort::set(added.filter_map(|change| Some(change.after.as_ref()?.id)));
+    let cnames = rows(import, state)
+        .filter(|row| row.data.kind() == RecordType::CNAME && !added.contains(&row.id));
     let as_new = Vec::from_iter(cnames.map(|row| Difference {
         before: None,
         after: Some(Arc::clone(row)),
