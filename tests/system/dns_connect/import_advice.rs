@@ -93,12 +93,10 @@ fn an_old_entry_in_a_public_domain_causes_no_warning() {
     let said = machine.run("router-hosts host add tv.lan 10.0.0.7 --wait; router-hosts import /etc/dnsmasq.conf -f table");
     assert!(!said.contains("warning"), "{said}");
 
+    // The public IPv6 address ends with the new host, so there is nothing to warn of.
     let said = machine.run("echo 10.0.0.9 example.com | router-hosts import - -f table");
-    has(
-        &said,
-        &["example.com has another answer", "add such an address"],
-    );
-    assert!(!said.contains("--local"), "{said}");
+    assert!(!said.contains("warning"), "{said}");
+    machine.until("test \"$(dig +short @127.0.0.1 example.com A example.com AAAA)\" = 10.0.0.9");
 }
 
 #[test]
