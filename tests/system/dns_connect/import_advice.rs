@@ -43,20 +43,20 @@ fn each_import_replaces_a_redirect_zone() {
 
 #[test]
 fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
-    for (entries, advice, steps, below) in [
+    for (entries, advice, steps, renewal) in [
         (
             "address=/ha.lan/10.0.0.9",
             "To keep it up to date, run `router-hosts dns follow`",
             "router-hosts dns follow
             until router-hosts host get ha.lan | grep resolver:movable; do sleep 0.1; done",
-            // A followed wildcard is renamed with its host.
-            "x.hass.lan",
+            // The job renews the fallback line.
+            "true",
         ),
         (
             "host-record=ha.lan,10.0.0.9 'address=/*.ha.lan/10.0.0.9'",
             "run `router-hosts dns connect --apply` there after the deletion",
             "sed -i 3,4d /etc/dnsmasq.conf; systemctl restart dnsmasq; router-hosts dns connect --apply --entries leave",
-            "x.ha.lan",
+            "router-hosts dns connect --apply --entries leave",
         ),
     ] {
         let machine = with_dnsmasq(entries);
@@ -66,12 +66,18 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
             &[advice],
         );
         machine.run(steps);
+        machine.run("systemctl stop router-hosts");
+        answers(&machine, "x.ha.lan", "10.0.0.9");
+        machine.run("systemctl restart router-hosts");
+        machine.until("router-hosts host get ha.lan");
 
+        // A wildcard is renamed with its host.
         machine.run("router-hosts host rename ha.lan hass.lan --move --wait");
         answers(&machine, "hass.lan", "10.0.0.9");
         machine.until(r#"test -z "$(dig @127.0.0.1 +short ha.lan)""#);
+        machine.run(renewal);
         machine.run("systemctl stop router-hosts");
-        answers(&machine, below, "10.0.0.9");
+        answers(&machine, "x.hass.lan", "10.0.0.9");
     }
 }
 
