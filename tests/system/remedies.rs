@@ -224,10 +224,10 @@ fn a_left_over_line_of_a_hosts_file_is_one_problem_with_one_remedy() {
     let switch = Switch::boot();
     let only = new_box(&switch, 11);
     only.run(
-        "router-hosts init --connect --entries leave
+        "echo 10.0.0.8 nas.lan files.lan >>/etc/hosts; systemctl restart dnsmasq
+        router-hosts init --connect --entries leave
         router-hosts dns follow --entries read-only
-        router-hosts host add nas.lan 10.0.0.18 --alias files.lan --wait=answering
-        echo 10.0.0.8 nas.lan files.lan >>/etc/hosts; systemctl restart dnsmasq",
+        router-hosts host update nas.lan --ip 10.0.0.18 --move",
     );
     let shown = |flags: &str| format!("script -qec 'router-hosts status {flags}' /dev/null");
     only.until(&format!("{} | grep '2 more problems'", shown("")));
