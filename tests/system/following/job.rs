@@ -325,11 +325,13 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
             ));
             // The job runs in the first thread of the root service, which is the only one that strace follows.
             a.run(&format!(
-                "strace -o /run/calls -e trace={call} -e inject={call}:signal=KILL:when={count} -p {ROOT_SERVICE} >/dev/null 2>&1 &
+                "rm -f /run/calls
+                strace -o /run/calls -e trace={call} -e inject={call}:signal=KILL:when={count} -p {ROOT_SERVICE} >/dev/null 2>&1 &
                 echo $! >/run/strace.pid"
             ));
+            // A paused job makes these calls, too.
             a.until(&format!(
-                "grep 'TracerPid:.[1-9]' /proc/{ROOT_SERVICE}/status"
+                "grep -s killed /run/calls || grep 'TracerPid:.[1-9]' /proc/{ROOT_SERVICE}/status"
             ));
             a.resume_job();
             let has_line = format!(
