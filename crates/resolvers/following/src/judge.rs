@@ -45,6 +45,7 @@ pub(crate) struct Judge<'a, 'b> {
     removed: OnceCell<Removed>,
     removed_by_anyone: OnceCell<Removed>,
     removed_by_people: OnceCell<Removed>,
+    changed_here: OnceCell<BTreeSet<RecordSet>>,
 }
 
 impl<'a, 'b> Judge<'a, 'b>
@@ -79,6 +80,7 @@ where
             removed: OnceCell::new(),
             removed_by_anyone: OnceCell::new(),
             removed_by_people: OnceCell::new(),
+            changed_here: OnceCell::new(),
         }
     }
 
@@ -249,9 +251,22 @@ where
         let has_changed = if self.is_stored(name) {
             then.others != now.others
         } else {
-            then.all() != now.all()
+            then.all() != now.all() && !self.is_by_stand_in(name, &then, &now)
         };
         has_changed || self.lives_in_fixed_entry(name, rows)
+    }
+
+    /// Whether a name has changed from `then` to `now` by an earlier edit of this resolver, which another node has followed.
+    fn is_by_stand_in(&self, name: &EntryName<'_>, then: &NameData, now: &NameData) -> bool {
+        if !now.others.is_empty() || now.own == then.own {
+            return false;
+        }
+        let last_changed = || last_changed_by(self.hosts, self.follower.owner);
+        !now.own.is_empty()
+            || self
+                .changed_here
+                .get_or_init(last_changed)
+                .contains(&name.set)
     }
 
     fn is_stored(&self, name: &EntryName<'_>) -> bool {
@@ -391,6 +406,26 @@ fn of_other_sites(hosts: &Projection, follower: Follower<'_>) -> Vec<Owner> {
         }
     }
     owners
+}
+
+/// The names whose last change in the history has followed the resolver `owner`.
+fn last_changed_by(hosts: &Projection, owner: &Owner) -> BTreeSet<RecordSet> {
+    let author = owner.author();
+    let mut sets = BTreeSet::new();
+    for change in hosts.history() {
+        let request = hosts.request_at(change.revision);
+        let is_by_owner = request.is_some_and(|request| request.by == author);
+        let differences = change.differences.as_deref().unwrap_or_default();
+        let rows = differences.iter().filter_map(|one| one.before.as_deref());
+        for set in rows.flat_map(|row| row.record_sets()) {
+            if is_by_owner {
+                sets.insert(set);
+            } else {
+                sets.remove(&set);
+            }
+        }
+    }
+    sets
 }
 
 fn is_managed(row: &Host) -> bool {

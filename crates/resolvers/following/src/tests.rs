@@ -6,6 +6,7 @@ mod histories;
 mod last_edit;
 mod last_edit_histories;
 mod resolver;
+mod stand_ins;
 mod stories;
 
 use entries::{SettingsFile, Syntax};
