@@ -212,7 +212,8 @@ fn vote(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Adv
 
 /// The steps to a witness, if the nodes are at two sites. The cluster spreads its votes by itself, but one site keeps the quorum.
 fn third_place(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Advice> {
-    let places = hosts::sort::set(machines.iter().map(|machine| machine.site));
+    let serving = machines.iter().filter(|machine| has_file(machine));
+    let places = hosts::sort::set(serving.map(|machine| machine.site));
     let has_all_votes = status.votes.is_some_and(|votes| votes.present == votes.all);
     let needed = failures
         .iter()
@@ -236,6 +237,12 @@ fn third_place(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> 
         )
         .into_next_step(),
     ]
+}
+
+/// A witness writes no hosts file.
+fn has_file(machine: &Machine<'_>) -> bool {
+    let mut published = machine.node.published.iter();
+    published.any(|file| !file.path.is_empty())
 }
 
 /// The steps with which two nodes need no confirmation, if failover names would wait for one.
@@ -276,14 +283,6 @@ fn resolvers(machines: &[Machine<'_>], services: &[Service<'_>]) -> Option<Advic
     {
         return None;
     }
-    // A witness writes no hosts file.
-    let has_file = |machine: &Machine<'_>| {
-        machine
-            .node
-            .published
-            .iter()
-            .any(|file| !file.path.is_empty())
-    };
     let only_votes = |machine: &Machine<'_>| {
         let mut reported = machine.node.services.iter();
         reported.any(|services| services.lacks_resolver)

@@ -44,3 +44,12 @@ fn a_site_with_the_quorum_gets_the_advice_of_a_witness() {
         );
     }
 }
+
+#[test]
+fn one_site_with_a_witness_is_advised_no_second_one() {
+    let mut witness = plain("w");
+    (witness.resolver, witness.published) = (None, Some(Default::default()));
+    let nodes = [node("a", "home", None), node("b", "home", None), witness];
+    let advised = commands(&examine(&with_three_votes(1, nodes), Some(&[])));
+    assert!(!advised.concat().contains("--witness"), "{advised:?}");
+}
