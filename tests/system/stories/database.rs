@@ -128,6 +128,11 @@ impl<'a> Story<'a> {
         }
         guide.follow("## A database name", &named);
         guide.end();
+        story.on("a1").run(&format!(
+            r"router-hosts failover set role.lan --to {} --elected --check tcp:6379 \
+                --send 'INFO replication\r\n' --contains role:master --wait",
+            SERVERS.join(" --to ")
+        ));
 
         for (client, site) in story.clients.iter().zip(sites) {
             client.run(&format!(
@@ -145,7 +150,7 @@ impl<'a> Story<'a> {
         story
     }
 
-    /// Sentinel demotes the old primary about 10 s after it has promoted the new one.
+    /// Sentinel demotes the old primary about 10 s after it has promoted the new one. Until then, both pass the check of `role.lan`.
     fn switch_over(&self, to: usize) {
         self.on("w")
             .until("redis-cli -p 26379 sentinel failover db | grep OK");
@@ -153,6 +158,8 @@ impl<'a> Story<'a> {
             has_problem(status, "TWO_PRIMARIES")
         });
         self.until_replicated(to);
+        self.on("a1")
+            .until(&format!("getent hosts role.lan | grep {}", SERVERS[to]));
     }
 
     fn lose_primary(&self, lost: usize, left: usize) {
@@ -227,44 +234,23 @@ impl<'a> Story<'a> {
         });
         self.until_replicated(left);
         self.until_healthy();
-
-        // The resolver of a site that boots has its old answer until its node has caught up.
-        let returned = self.report(lost);
-        println!(
-            "{:?}, the return of {}: {returned}",
-            self.layout, SERVERS[lost]
-        );
-        self.judge_client(
-            left,
-            &format!("the death of {}", SERVERS[lost]),
+        self.judge(
+            &format!("the death and return of {}", SERVERS[lost]),
             &[SERVERS[lost], SERVERS[left]],
         );
-        assert_eq!(returned["answers"], json!([SERVERS[lost], SERVERS[left]]));
-        self.start_reports();
     }
 
     /// Checks what both clients have seen since the last time: only these `answers`, and each primary in time.
     #[track_caller]
     fn judge(&self, event: &str, answers: &[&str]) {
-        for site in [BERLIN, PARIS] {
-            self.judge_client(site, event, answers);
-        }
-        self.start_reports();
-    }
-
-    #[track_caller]
-    fn judge_client(&self, site: usize, event: &str, answers: &[&str]) {
-        let report = self.report(site);
-        println!("{:?}, {event}, client {site}: {report}", self.layout);
-        assert_eq!(report["answers"], json!(answers), "{event}");
-        assert!(
-            report["late"].as_f64().unwrap() <= LATE_MAX,
-            "{event}: {report}"
-        );
-    }
-
-    fn start_reports(&self) {
-        for client in &self.clients {
+        for (site, client) in self.clients.iter().enumerate() {
+            let report = self.report(site);
+            eprintln!("{:?}, {event}, client {site}: {report}", self.layout);
+            assert_eq!(report["answers"], json!(answers), "{event}");
+            assert!(
+                report["late"].as_f64().unwrap() <= LATE_MAX,
+                "{event}: {report}"
+            );
             client.run("kill -HUP $(cat /run/client.pid)");
         }
     }

@@ -2,8 +2,9 @@
 
 Usage: database_client.py SERVER...
 
-The client also asks each server for its role. `late` is the longest time in seconds for which it could reach exactly one
-primary, and the name gave another address. `answers` has the addresses of the name, in order. SIGHUP starts a new report.
+The client also asks each server for its role. The primary is the one that was promoted last. `late` is the longest time in
+seconds for which the client could reach that server, and the name gave another address. `answers` has the addresses of the
+name, in order. SIGHUP starts a new report.
 """
 
 import json
@@ -16,6 +17,7 @@ import time
 
 roles = dict.fromkeys(sys.argv[1:], b"")
 report = {}
+promoted = sys.argv[1]
 
 
 def call(address, command):
@@ -28,8 +30,15 @@ def call(address, command):
 
 
 def watch(server):
+    global promoted
+    was_replica = False
     while True:
-        roles[server] = call(server, b"ROLE")
+        role = call(server, b"ROLE")
+        if was_replica and b"master" in role:
+            promoted = server
+        if role:
+            was_replica = b"slave" in role
+        roles[server] = role
         time.sleep(0.1)
 
 
@@ -64,7 +73,7 @@ while True:
     if answer and report["answers"][-1:] != [answer]:
         report["answers"].append(answer)
     report["primaries"] = [server for server, role in roles.items() if b"master" in role]
-    if answer and len(report["primaries"]) == 1 and report["primaries"] != [answer]:
+    if answer and promoted in report["primaries"] and answer != promoted:
         wrong_since = wrong_since or time.monotonic()
         report["late"] = max(report["late"], time.monotonic() - wrong_since)
     else:

@@ -228,6 +228,7 @@ in place during a short restart. Certificates are not verified. A node probes on
 addresses, or those of `allow` in the [checks] table of its configuration.
 
 With --contains, a TCP check reads the reply to --send, and can so ask a database for its role.
+--contains '{address}' stands for a line with the probed address, as in the reply of Redis Sentinel.
 --send has up to 128 bytes, with the escapes \\r, \\n, \\t, \\\\ and \\xHH. Every reader of the names can
 see it, so it must have no password.
 
@@ -238,8 +239,8 @@ Examples:
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
   router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --status 200
   router-hosts failover set pg.lan --to 10.0.0.31 --to 10.0.0.32 --check http:8008/primary --elected
-  router-hosts failover set redis.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:6379 --elected \\
-      --send 'INFO replication\\r\\n' --contains role:master
+  router-hosts failover set redis.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:26379 --elected \\
+      --send 'SENTINEL get-master-addr-by-name db\\r\\n' --contains '{address}'
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:5432 --stay --down-after 5s
   router-hosts failover set app.lan --to 10.0.0.41 --to 10.0.0.42 --check tcp:443 --autonomous";
 

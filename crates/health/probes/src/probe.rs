@@ -16,7 +16,7 @@ use hyper::http::request::Builder;
 use hyper::{Request, Response};
 use node_config::config::AllowedNetworks;
 use rustls_pki_types::ServerName;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -83,7 +83,7 @@ impl Permitted<'_> {
             Probe::Tcp {
                 options: Some(options),
                 ..
-            } => converse(stream, options, deadline).await,
+            } => converse(stream, options, address.ip(), deadline).await,
             Probe::Http { path, .. } => self.http1(stream, path, HTTP_PORT).await,
             // Boxed: the state of a handshake would enlarge the futures of all other probes.
             Probe::Https { path, .. } => Box::pin(self.https(stream, path)).await,
@@ -172,7 +172,12 @@ impl Permitted<'_> {
 }
 
 /// Sends the text of a TCP check, and reads the reply until it has the expected one.
-async fn converse(mut stream: Io, options: &ProbeOptions, deadline: Instant) -> Result<(), Fault> {
+async fn converse(
+    mut stream: Io,
+    options: &ProbeOptions,
+    address: IpAddr,
+    deadline: Instant,
+) -> Result<(), Fault> {
     let Some(text) = options.contains() else {
         return Ok(());
     };
@@ -182,7 +187,12 @@ async fn converse(mut stream: Io, options: &ProbeOptions, deadline: Instant) -> 
         return Err(Fault::Closed);
     }
 
-    let mut search = BodySearch::in_body(text);
+    // A whole line, because 10.0.0.1 is also the beginning of 10.0.0.11.
+    let own_line = (text == OWN_ADDRESS).then(|| format!("\n{address}\r\n"));
+    if own_line.is_some() {
+        received.insert(0, b'\n');
+    }
+    let mut search = BodySearch::in_body(own_line.as_deref().unwrap_or(text));
     if search.push(&received)? {
         return Ok(());
     }
@@ -213,6 +223,9 @@ async fn find(
     }
     Ok(())
 }
+
+/// The text of a TCP check that stands for a line with the probed address. Redis Sentinel names its primary so.
+const OWN_ADDRESS: &str = "{address}";
 
 /// The bytes of one read of a body.
 const BODY_READ_BYTES: usize = 8 << 10;

@@ -424,3 +424,20 @@ async fn a_tcp_probe_sends_its_text_and_judges_the_reply() {
         );
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_tcp_probe_finds_its_own_address_only_as_a_whole_line() {
+    for (reply, expected) in [
+        ("*2\r\n$8\r\n10.0.0.7\r\n$4\r\n6379\r\n", Ok(())),
+        ("10.0.0.7\r\n", Ok(())),
+        ("$9\r\n10.0.0.70\r\n", Err(Fault::Content)),
+        ("$9\r\n110.0.0.7\r\n", Err(Fault::Content)),
+        ("{address}\r\n", Err(Fault::Content)),
+    ] {
+        let server = async |mut stream: DuplexStream| {
+            stream.write_all(reply.as_bytes()).await.unwrap();
+        };
+        let (result, ()) = probed("tcp:26379 contains={address}", server).await;
+        assert_eq!(result, expected, "{reply}");
+    }
+}
