@@ -1,4 +1,4 @@
-//! What one resolver gets from its node: the hosts of the cluster, apart from what its own entries decide (ADR 87).
+//! What one resolver gets from its node: the hosts of the cluster, apart from what its own entries decide (ADR 79).
 //!
 //! A followed resolver gets none of its own rows, no followed record set that its files have, too, and none that was typed there. A resolver with a
 //! shared list gets the edits of that list before the cluster has them. So both answer their own settings, also without a

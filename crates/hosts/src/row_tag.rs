@@ -1,4 +1,4 @@
-//! The tag by which a host that lives in a static lease keeps the row of one name in Pi-hole's shared list (ADR 78).
+//! The tag by which a host that lives in a static lease keeps the row of one name in Pi-hole's shared list (ADR 81).
 
 use crate::limits::TAG_CHARS_MAX;
 use crate::value::{Hostname, Tag};

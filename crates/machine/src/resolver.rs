@@ -1,4 +1,4 @@
-//! Connects the resolver of this machine to its node (ADR 34).
+//! Connects the resolver of this machine to its node (ADR 82).
 //!
 //! ```text
 //! find (the resolver) ──► facts (reads, asks) ──► plan (pure) ──► executor (writes, restarts, verifies, or restores)

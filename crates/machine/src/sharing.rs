@@ -2,7 +2,7 @@
 //!
 //! A list is shared while node.toml has its [`Table`]. That is apart from the additions of `dns connect`, so that no
 //! upgrade brings it. The node takes the rows of the list when it first reads it, and only the node writes a shared list.
-//! Each function can be repeated after a failure (ADR 85).
+//! Each function can be repeated after a failure (ADR 81).
 
 pub mod adguard;
 mod ending;

@@ -1,6 +1,6 @@
 //! Tests from a standby whether the virtual IP accepts TCP connections.
 //!
-//! A connection that reaches Pi-hole while it restarts itself can leave it without DNS (ADR 34). So the test is rare, and
+//! A connection that reaches Pi-hole while it restarts itself can leave it without DNS (ADR 82). So the test is rare, and
 //! waits until the holder's resolver has been left alone for 10 s. A round takes 2 s.
 
 use proto::cluster::{NodeStatus, resolver_check};

@@ -1,4 +1,4 @@
-//! A resolver in a container, as /proc shows it: its network, and the mounts with its settings (ADR 63).
+//! A resolver in a container, as /proc shows it: its network, and the mounts with its settings (ADR 82).
 
 pub(super) mod lines;
 mod supervision;

@@ -1,4 +1,4 @@
-//! Keeps the sockets of the node's DNS port while the node restarts (ADR 91). The service reads them only to refuse what
+//! Keeps the sockets of the node's DNS port while the node restarts (ADR 79). The service reads them only to refuse what
 //! no node has come for.
 
 use dns::local_domain::is_private_server;

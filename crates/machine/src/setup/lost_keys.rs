@@ -1,4 +1,4 @@
-//! Says how a node returns that has neither its data nor its keys, as after the restore of a backup of OpenWrt (ADR 80).
+//! Says how a node returns that has neither its data nor its keys, as after the restore of a backup of OpenWrt (ADR 59).
 
 use super::advice::node_flags;
 use crate::system::flash_copy;

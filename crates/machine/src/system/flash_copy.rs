@@ -1,4 +1,4 @@
-//! Installs and calls the script that keeps the hosts and records of a node in the flash of OpenWrt (ADR 80).
+//! Installs and calls the script that keeps the hosts and records of a node in the flash of OpenWrt (ADR 59).
 
 use super::own_node::config_path;
 use super::service::install;

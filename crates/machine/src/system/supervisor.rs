@@ -1,4 +1,4 @@
-//! The service manager of the container image: process 1, which runs the root service and the node as its children (ADR 63).
+//! The service manager of the container image: process 1, which runs the root service and the node as its children (ADR 82).
 //!
 //! It does what the units and the timer of systemd do on a machine. Commands that run in the same container ask it through
 //! a socket to stop or restart the node, so the container stays, and these commands with it.

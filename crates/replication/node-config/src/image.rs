@@ -1,4 +1,4 @@
-//! Whether the program runs in its own container image (ADR 63).
+//! Whether the program runs in its own container image (ADR 82).
 
 use std::env;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The view for the resolver of this machine, while it has edits that the cluster lacks (ADR 87).
+//! The view for the resolver of this machine, while it has edits that the cluster lacks (ADR 79).
 
 use std::sync::{Arc, Weak};
 

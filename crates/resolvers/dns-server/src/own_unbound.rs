@@ -1,5 +1,5 @@
 //! The zones for the Unbound of this machine. They lack its followed entries, so that a deleted entry ends without the node,
-//! too (ADR 87).
+//! too (ADR 79).
 //!
 //! An entry that is adopted or released changes these zones, but no answer of the cluster. So their serial counts each revision.
 

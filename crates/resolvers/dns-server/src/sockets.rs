@@ -1,4 +1,4 @@
-//! Opens the sockets of an address. Those for dnsmasq outlive a restart of the node, in the root service (ADR 91).
+//! Opens the sockets of an address. Those for dnsmasq outlive a restart of the node, in the root service (ADR 79).
 
 use publish::root::{Client, DnsSockets, Returns};
 use std::convert::Infallible;

@@ -1,4 +1,4 @@
-//! The local data with which Unbound answers the names of the cluster (`unbound.conf(5)`, ADR 62).
+//! The local data with which Unbound answers the names of the cluster (`unbound.conf(5)`, ADR 79).
 //!
 //! Local data of a name hide all other types of that name, so a name gets all its records or none. The top of a zone
 //! gets none, because its SOA record must stay visible. Only a public name without an address keeps its other types ([`zone_type`]).

@@ -1,4 +1,4 @@
-//! Decides which queries of the node's own dnsmasq go on to another server, and makes their responses (ADR 91).
+//! Decides which queries of the node's own dnsmasq go on to another server, and makes their responses (ADR 79).
 //!
 //! dnsmasq can route only a whole name to the node. A row is about less than that, so the node relays the rest.
 //!

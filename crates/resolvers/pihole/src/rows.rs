@@ -1,4 +1,4 @@
-//! The rows of `dns.hosts`, which Pi-hole's page calls Local DNS Records, and the marker of a shared list (ADR 78).
+//! The rows of `dns.hosts`, which Pi-hole's page calls Local DNS Records, and the marker of a shared list (ADR 81).
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

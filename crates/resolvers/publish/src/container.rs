@@ -1,4 +1,4 @@
-//! Gives the files of the node to a dnsmasq or Pi-hole in a container (ADR 63).
+//! Gives the files of the node to a dnsmasq or Pi-hole in a container (ADR 82).
 //!
 //! The node writes its files where it always does. After each change, it copies them into the directory with the
 //! resolver's settings, which the container has mounted, and sends the resolver SIGHUP. All calls block.

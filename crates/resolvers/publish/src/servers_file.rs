@@ -34,7 +34,7 @@ use crate::root;
 pub struct ServersFile {
     /// The file that dnsmasq's `servers-file` names.
     pub path: PathBuf,
-    /// The file from which OpenWrt answers the records after a boot (ADR 80). It has their directives, and then the
+    /// The file from which OpenWrt answers the records after a boot (ADR 59). It has their directives, and then the
     /// open routes. It is empty without records.
     pub records_copy: Option<PathBuf>,
     /// The node's DNS port.

@@ -1,4 +1,4 @@
-//! Gives Unbound the names of the cluster as local data (ADR 62).
+//! Gives Unbound the names of the cluster as local data (ADR 79).
 //!
 //! The file serves the next start of Unbound. The running process gets each change through its control socket, so that it
 //! keeps its cache and reads no block list again; only a version before 1.21 may need a reload.

@@ -1,4 +1,4 @@
-//! Changes the settings of a resolver: a [`Transaction`] on a [`Target`] (ADR 76).
+//! Changes the settings of a resolver: a [`Transaction`] on a [`Target`] (ADR 89).
 //!
 //! This crate knows no cluster, plan, journal or terminal.
 

@@ -35,7 +35,7 @@ pub struct Export {
 /// Renders `rows`, which are all hosts and records. `hosts_file` has the lines that one node publishes: they select among
 /// the hosts with a site or a failover, and their order gives the reverse names. `own_rules` are the rules for domains
 /// in the dnsmasq that gets a plain export, as far as they are known; the export does not override them. It leaves
-/// the followed names among `own_entries` to the resolver, where a CNAME still finds them (ADR 87).
+/// the followed names among `own_entries` to the resolver, where a CNAME still finds them (ADR 79).
 ///
 /// # Errors
 /// The rows contradict each other, so they are not those of one revision.

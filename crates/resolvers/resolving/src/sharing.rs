@@ -1,4 +1,4 @@
-//! Shares a resolver's own list of names with the cluster (ADR 78 and 81).
+//! Shares a resolver's own list of names with the cluster (ADR 81).
 //!
 //! Each round reads the list, commits its edits as one change, and writes the list. This file has the task of each kind of
 //! list, `rounds` the calls to the cluster, `keeper` the steps between them, `store` the node's files, `replaced` the

@@ -1,4 +1,4 @@
-//! Merges a resolver's own list of names with the hosts of the cluster, in both directions (ADR 78).
+//! Merges a resolver's own list of names with the hosts of the cluster, in both directions (ADR 81).
 //!
 //! ```text
 //! list ── Merge::read ──► queue of edits ── plan ──► one change ── listed ──► Merge::next ──► list

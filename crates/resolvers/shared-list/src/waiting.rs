@@ -1,4 +1,4 @@
-//! What a list contributes to the view of its resolver (ADR 87): its rows, and the edits that the cluster cannot take now.
+//! What a list contributes to the view of its resolver (ADR 79): its rows, and the edits that the cluster cannot take now.
 
 use hosts::{HostFields, Projection, Role, WaitingEdits};
 

@@ -67,7 +67,7 @@ impl<'a> Judgement<'a> {
         outages
     }
 
-    /// Whether a resolver listens only on loopback, and no device is known to need it (ADR 67).
+    /// Whether a resolver listens only on loopback, and no device is known to need it (ADR 82).
     pub fn is_private(&self, member: &Member<'_>) -> bool {
         matches!(member.now(), Evidence::Failed(Doubt::LoopbackOnly(_)))
             && !self.is_needed(&member.machine)

@@ -1,6 +1,6 @@
 //! Pi-hole, on the machine or in a container.
 //!
-//! Both get one constant line, which includes a file of ours, because sync tools copy the lines between Pi-holes (ADR 77).
+//! Both get one constant line, which includes a file of ours, because sync tools copy the lines between Pi-holes (ADR 82).
 
 use super::dnsmasq::{hosts_file_obstacle, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};

@@ -143,7 +143,7 @@ impl Planner<'_> {
 /// The options for the files of the node.
 const FILE_OPTIONS: [&str; 4] = ["addn-hosts", "addn-hosts", "servers-file", "dhcp-hostsfile"];
 
-/// The lines for those files in `misc.dnsmasq_lines` of a Pi-hole that is not converted (ADR 77). It works with them.
+/// The lines for those files in `misc.dnsmasq_lines` of a Pi-hole that is not converted (ADR 82). It works with them.
 fn unconverted_lines() -> impl Iterator<Item = String> {
     let names = ["hosts", "leases", "servers", "reservations"];
     let files = FILE_OPTIONS.into_iter().zip(names);

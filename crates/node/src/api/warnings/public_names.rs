@@ -1,4 +1,4 @@
-//! The warnings about public answers that a new row hides, at the resolvers that cannot keep them (ADR 91).
+//! The warnings about public answers that a new row hides, at the resolvers that cannot keep them (ADR 79).
 //!
 //! A dnsmasq whose node relays gets none.
 

@@ -1,4 +1,4 @@
-//! Both sides of the way on which the sockets of the DNS port pass between a node and its root service (ADR 91).
+//! Both sides of the way on which the sockets of the DNS port pass between a node and its root service (ADR 79).
 //!
 //! The service keeps copies, so the kernel queues the queries of dnsmasq while the node restarts. After the request, one
 //! byte carries the two descriptors, or none (`SCM_RIGHTS` in unix(7)).

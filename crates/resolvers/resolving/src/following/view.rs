@@ -1,4 +1,4 @@
-//! Tells the view of a followed resolver which entries that resolver has by itself (ADR 87).
+//! Tells the view of a followed resolver which entries that resolver has by itself (ADR 79).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Sends one query to a resolver: as a device does, over UDP and after a truncated reply over TCP, or only over TCP (ADR 34).
+//! Sends one query to a resolver: as a device does, over UDP and after a truncated reply over TCP, or only over TCP (ADR 82).
 
 use cluster::network::Network;
 use dns::check::shown;

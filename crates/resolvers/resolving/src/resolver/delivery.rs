@@ -1,4 +1,4 @@
-//! Tells the resolver check that names are still on their way to Unbound, as after a large import (ADR 62).
+//! Tells the resolver check that names are still on their way to Unbound, as after a large import (ADR 82).
 //!
 //! A missing name is no fault then. A report of it would lower the rank of this machine, and move the virtual IP.
 

@@ -1,4 +1,4 @@
-//! Keeps the local data of Unbound equal to the names of the cluster (ADR 62). `publish::unbound` writes and sends them.
+//! Keeps the local data of Unbound equal to the names of the cluster (ADR 79). `publish::unbound` writes and sends them.
 
 use super::compare::Comparer;
 use super::{GRACE, LIVENESS};

@@ -1,4 +1,4 @@
-//! Chooses between UDP and TCP, so that a rate limit for UDP neither hurts devices nor fails the check (ADR 34).
+//! Chooses between UDP and TCP, so that a rate limit for UDP neither hurts devices nor fails the check (ADR 82).
 
 use super::ask::{NoAnswer, ask_as, ask_over_tcp};
 use super::compare::Comparer;

@@ -1,4 +1,4 @@
-//! The file with our lines for Pi-hole 6, which one constant line of `misc.dnsmasq_lines` includes (ADR 77).
+//! The file with our lines for Pi-hole 6, which one constant line of `misc.dnsmasq_lines` includes (ADR 82).
 //!
 //! Pi-hole neither watches nor checks the file. A fault in it would end DNS at the next restart, which each sync causes.
 
