@@ -1,4 +1,4 @@
-//! Which records a dnsmasq answers while its node does not run (ADR 79 and 87).
+//! Which records a dnsmasq answers while its node does not run (ADR 79).
 //!
 //! | Record | Without the node |
 //! |---|---|
