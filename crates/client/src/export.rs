@@ -3,6 +3,7 @@
 use crate::{Client, Listing, Observer, View};
 use dnsmasq::Settings;
 use hosts::failover::Site;
+use hosts::limits::{FILE_BYTES_MAX, IMPORT_ROWS_MAX, RENDERED_LINE_BYTES_MAX};
 use hosts::{Host, HostFields, Projection, ResolverEntries, Revision};
 use hosts_formats::{FileFormat, Invalid, parse};
 use reports::failure::{Failure, reasons};
@@ -82,9 +83,18 @@ impl Names {
     }
 }
 
+/// The hosts of a rendering, in the order of its lines. A cluster can have more than one import, so it is parsed in parts.
 fn lines_of(hosts_file: &[u8]) -> Result<Vec<HostFields>, Failure> {
-    let parsed = parse(FileFormat::Hosts, hosts_file, Invalid::Skip).map_err(unusable)?;
-    Ok(parsed.rows.into_iter().map(|row| row.host).collect())
+    let mut lines = hosts_file.split_inclusive(|byte| *byte == b'\n').peekable();
+    // Only below the header does the parser keep names such as `localhost`.
+    let header = lines.next_if(|line| line.starts_with(b"#"));
+    let mut hosts = Vec::new();
+    while lines.peek().is_some() {
+        let part = Vec::from_iter(header.into_iter().chain(lines.by_ref().take(PART_LINES)));
+        let parsed = parse(FileFormat::Hosts, &part.concat(), Invalid::Skip).map_err(unusable)?;
+        hosts.extend(parsed.rows.into_iter().map(|row| row.host));
+    }
+    Ok(hosts)
 }
 
 /// Names the rows that the settings cannot express.
@@ -110,3 +120,30 @@ fn unusable(cause: impl std::fmt::Display) -> Failure {
 
 /// The rows that one message names.
 const SHOWN_MAX: usize = 8;
+
+/// The lines of a rendering that are parsed at once: within the limits of an import, even if all are full.
+const PART_LINES: usize = IMPORT_ROWS_MAX / 2;
+const _: () = assert!((1 + PART_LINES) * (RENDERED_LINE_BYTES_MAX + 1) <= FILE_BYTES_MAX);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::RenderOptions;
+    use hosts_formats::render::render;
+
+    #[test]
+    fn a_hosts_file_with_more_hosts_than_one_import_is_read_completely() {
+        let header = render(&Projection::new(), &RenderOptions::default());
+        let mut file = String::from_utf8(header).unwrap();
+        file.extend((0..IMPORT_ROWS_MAX).map(|number| format!("0.0.0.0 h{number}.lan\n")));
+        file.push_str("127.0.0.1 localhost\n");
+
+        let hosts = lines_of(file.as_bytes()).unwrap();
+        assert_eq!(hosts.len(), IMPORT_ROWS_MAX + 1);
+        let name = |line: usize| hosts[line].hostname.as_str();
+        assert_eq!(
+            [0, 100_000, 200_000].map(name),
+            ["h0.lan", "h100000.lan", "localhost"]
+        );
+    }
+}
