@@ -271,3 +271,20 @@ fn after_a_sign_out_no_node_accepts_the_cookie_also_without_quorum_and_after_a_r
     });
     assert_eq!(status(&web, &ending), 401);
 }
+
+#[test]
+fn an_import_of_a_line_of_100_mib_is_refused_before_the_node_has_all_of_it() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    let file = cluster.scratch("line");
+    fs::write(&file, vec![b'a'; 100 << 20]).unwrap();
+    let before = cluster.memory("n1");
+
+    let upload = ["--upload-file", file.to_str().unwrap()];
+    let error = web
+        .call("POST", "/import", &upload)
+        .refused(400, "INVALID_FILE");
+    assert_eq!(error["lines"][0]["reason"], "TOO_LONG", "{error}");
+    let grown = cluster.memory("n1") - before;
+    assert!(grown < 80 << 20, "{grown}");
+}

@@ -93,7 +93,7 @@ async fn json_text(request: Request) -> Result<String, ApiError> {
         Some(_) => JSON_BYTES_MAX,
         None => PUBLIC_BYTES_MAX,
     };
-    let bytes = read_body(&head.headers, body, bytes_max, SILENCE).await?;
+    let bytes = read_body(&head.headers, body, bytes_max, SILENCE, |_| Ok(())).await?;
     if bytes.is_empty() {
         return Ok("{}".into());
     }
@@ -116,12 +116,13 @@ async fn json_text(request: Request) -> Result<String, ApiError> {
     }
 }
 
-/// Reads a body of at most `bytes_max` within `time`.
+/// Reads a body of at most `bytes_max` within `time`. An error of `check` for one of its chunks ends that.
 pub(crate) async fn read_body(
     headers: &HeaderMap,
     body: Body,
     bytes_max: usize,
     time: Duration,
+    mut check: impl FnMut(&[u8]) -> Result<(), ApiError>,
 ) -> Result<Vec<u8>, ApiError> {
     let too_large = || {
         ApiError::of(
@@ -139,7 +140,10 @@ pub(crate) async fn read_body(
         match timeout_at(deadline.min(Instant::now() + SILENCE), chunks.next()).await {
             Ok(None) => return Ok(bytes),
             Ok(Some(Ok(chunk))) if bytes.len() + chunk.len() > bytes_max => return Err(too_large()),
-            Ok(Some(Ok(chunk))) => bytes.extend_from_slice(&chunk),
+            Ok(Some(Ok(chunk))) => {
+                check(&chunk)?;
+                bytes.extend_from_slice(&chunk);
+            }
             Ok(Some(Err(_))) | Err(_) => {
                 return Err(ApiError::invalid(format!(
                     "the body stopped arriving after {} bytes",

@@ -22,7 +22,7 @@ mod unifi;
 mod yaml;
 
 pub use cleanup::{Cleanup, Means};
-pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary};
+pub use content::{Content, ContentError, ImportFormat, LineCheck, Note, Notes, Options, Summary};
 pub use entries::readers::memory::FILE_COPIES;
 pub use entries::readers::{
     Existing, LeftOut, Migrated, Needed, ReservationCounts, Take, WhyLeftOut, limits,

@@ -11,7 +11,9 @@ use client::{ImportFile, ImportRun, Listing, View};
 use hosts::ConflictMode;
 use hosts::limits::FILE_BYTES_MAX;
 use hosts::memory::ImportRoom;
-use importers::{Content, ContentError, FILE_COPIES, ImportFormat, Options, SheetOptions, Take};
+use importers::{
+    Content, ContentError, FILE_COPIES, ImportFormat, LineCheck, Options, SheetOptions, Take,
+};
 use proto::Reason;
 use reports::failure::{Failure, escaped};
 use reports::import::{Imported, Imports, not_imported};
@@ -163,14 +165,19 @@ async fn read(
     };
     let room = ImportRoom::beside(&call.app.node.state(), call.app.settings.memory);
     let bytes_max = room.file_bytes_max(FILE_COPIES).min(FILE_BYTES_MAX);
-    let file = match read_body(&call.headers, body, bytes_max, UPLOAD_TIME).await {
+    let name = options.name.clone().unwrap_or_else(|| "the file".into());
+    let shown = escaped(&name);
+    let mut lines = LineCheck::default();
+    let check = |chunk: &[u8]| {
+        let checked = lines.add(chunk);
+        checked.map_err(|error| ApiError::from(not_imported(&shown, &error)))
+    };
+    let file = match read_body(&call.headers, body, bytes_max, UPLOAD_TIME, check).await {
         Err(error) if error.has_reason(Reason::TooLarge) && bytes_max < FILE_BYTES_MAX => {
             return Err(no_room(call));
         }
         file => file?,
     };
-    let name = options.name.clone().unwrap_or_else(|| "the file".into());
-    let shown = escaped(&name);
     let job = move || Content::read_with(&name, file, reading, &sheet, room)?.for_mode(mode);
     let content = convert(call, &shown, turn, job).await?;
     if !content.needs_hosts(mode) && !content.needs_records(mode) {

@@ -169,7 +169,7 @@ fn the_size_limit_is_named_with_little_memory() {
     let place = ClientDir::new();
     let node = place.node();
     let config = place.configure(std::slice::from_ref(&node.address));
-    let script = r#"ulimit -d 262144 && exec "$0" import - -f json </dev/zero"#;
+    let script = r#"ulimit -d 262144 && yes "$(printf %9999s '#')" | "$0" import - -f json"#;
     let output = std::process::Command::new("sh")
         .args(["-c", script, env!("CARGO_BIN_EXE_router-hosts")])
         .env("ROUTER_HOSTS_CONFIG", config)
@@ -177,6 +177,30 @@ fn the_size_limit_is_named_with_little_memory() {
         .unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(errors.contains("FILE_TOO_LARGE"), "{errors}");
+}
+
+#[test]
+fn a_line_of_100_mib_is_refused_before_its_end() {
+    let place = ClientDir::new();
+    let node = place.node();
+    let config = place.configure(std::slice::from_ref(&node.address));
+    let mut child = start(&config, &["import", "-", "-f", "json"]);
+    let mut input = child.stdin.take().unwrap();
+    input.write_all(b"10.0.0.7 nas.lan\n").unwrap();
+    // Writing fails when the command stops reading.
+    let piece = vec![b'a'; 1024 * 1024];
+    let pieces = (0..100).map_while(|_| input.write_all(&piece).ok()).count();
+    assert!((32..40).contains(&pieces), "{pieces}");
+    drop(input);
+
+    let ended = end(child);
+    ended.refused(2, "INVALID_FILE");
+    let line = &ended.error()["lines"][0];
+    assert_eq!(
+        (&line["line"], &line["reason"]),
+        (&json!(2), &json!("TOO_LONG"))
+    );
+    assert!(node.calls().is_empty());
 }
 
 #[test]
@@ -189,7 +213,8 @@ fn endless_input_is_refused_at_the_size_limit() {
         let mut child = start(&config, &import);
         let mut input = child.stdin.take().unwrap();
         // Writing fails when the command stops reading.
-        let piece = vec![b'['; 1024 * 1024];
+        let mut piece = vec![b'['; 1024 * 1024];
+        piece[0] = b'\n';
         let pieces = std::iter::from_fn(|| input.write_all(&piece).ok()).count();
         assert!((128..136).contains(&pieces), "{pieces}");
         drop(input);

@@ -1,8 +1,10 @@
 //! Reads a file to import, or standard input.
 
 use client::output::shell_word;
+use importers::LineCheck;
 use reports::escape_controls;
 use reports::failure::{Failure, reasons};
+use reports::import::not_imported;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt as _;
@@ -19,24 +21,17 @@ const HINT_BYTES_MAX: usize = 1024 * 1024;
 /// Reads the file; `-` is standard input.
 ///
 /// # Errors
-/// It cannot be read, or is too large.
+/// It cannot be read, is too large, or has an endless line.
 pub(super) fn read(path: &Path, no_follow_symlinks: bool) -> Result<Vec<u8>, Failure> {
-    let read = if path == Path::new("-") {
-        read_limited(io::stdin().lock())
-    } else {
-        open(path, no_follow_symlinks).and_then(|file| {
-            if file.metadata()?.len() > FILE_BYTES_MAX {
-                return Ok(None);
-            }
-            read_limited(file)
-        })
-    };
-    let bytes =
-        read.map_err(|cause| Failure::usage(format!("cannot read {}: {cause}", path.display())))?;
-    bytes.ok_or_else(|| {
-        let message = format!("{} is larger than {FILE_BYTES_MAX} bytes", path.display());
-        Failure::of(reasons::FILE_TOO_LARGE, message)
-    })
+    if path == Path::new("-") {
+        return read_limited(io::stdin().lock(), path);
+    }
+    let file = open(path, no_follow_symlinks).map_err(|cause| unreadable(path, &cause))?;
+    let metadata = file.metadata().map_err(|cause| unreadable(path, &cause))?;
+    if metadata.len() > FILE_BYTES_MAX {
+        return Err(too_large(path));
+    }
+    read_limited(file, path)
 }
 
 /// Points to `apply` if the rejected file is meant for that command.
@@ -50,34 +45,51 @@ pub(super) fn with_apply_hint(failure: Failure, name: &str, bytes: &[u8]) -> Fai
     ))
 }
 
-/// Reads all input; `None` if it exceeds the limit.
+/// Reads all input of the file at `path`, unless it exceeds a limit.
 ///
 /// It is collected in chunks: a single buffer that doubles needs several times the limit before the excess shows.
-fn read_limited(input: impl Read) -> io::Result<Option<Vec<u8>>> {
+fn read_limited(input: impl Read, path: &Path) -> Result<Vec<u8>, Failure> {
     let mut input = input.take(FILE_BYTES_MAX + 1);
+    let mut lines = LineCheck::default();
     let mut chunks = Vec::new();
     loop {
-        let mut chunk = Vec::new();
-        chunk.try_reserve_exact(CHUNK_BYTES)?;
-        let length = input
-            .by_ref()
-            .take(CHUNK_BYTES as u64)
-            .read_to_end(&mut chunk)?;
+        let chunk = read_chunk(&mut input).map_err(|cause| unreadable(path, &cause))?;
+        let checked = lines.add(&chunk);
+        checked.map_err(|error| not_imported(&path.display().to_string(), &error))?;
+        let is_last = chunk.len() < CHUNK_BYTES;
         chunks.push(chunk);
-        if length < CHUNK_BYTES {
+        if is_last {
             break;
         }
     }
     if input.limit() == 0 {
-        return Ok(None);
+        return Err(too_large(path));
     }
 
     let mut bytes = Vec::new();
-    bytes.try_reserve_exact(chunks.iter().map(Vec::len).sum())?;
+    let reserved = bytes.try_reserve_exact(chunks.iter().map(Vec::len).sum());
+    reserved.map_err(|cause| unreadable(path, &cause.into()))?;
     for chunk in chunks {
         bytes.extend_from_slice(&chunk);
     }
-    Ok(Some(bytes))
+    Ok(bytes)
+}
+
+/// The next chunk. Only the last one is not full.
+fn read_chunk(input: impl Read) -> io::Result<Vec<u8>> {
+    let mut chunk = Vec::new();
+    chunk.try_reserve_exact(CHUNK_BYTES)?;
+    input.take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
+    Ok(chunk)
+}
+
+fn unreadable(path: &Path, cause: &io::Error) -> Failure {
+    Failure::usage(format!("cannot read {}: {cause}", path.display()))
+}
+
+fn too_large(path: &Path) -> Failure {
+    let message = format!("{} is larger than {FILE_BYTES_MAX} bytes", path.display());
+    Failure::of(reasons::FILE_TOO_LARGE, message)
 }
 
 /// Opens the file. To reject symbolic links without a race, the open file is compared with the path afterwards.
