@@ -271,19 +271,15 @@ fn a_thousand_connections_for_health_checks_are_limited() {
     let mut flooded = FloodedNode::in_cluster(Cluster::of(2));
     let address = flooded.cluster.health("n1");
     let silent: Vec<TcpStream> = (0..1000).map(|number| connect(&address, number)).collect();
+    let live = ["health", "live", "--address", &address];
+    let answered = flooded.cluster.via_any().run(&live);
+    assert_eq!(answered.status, 0, "{}", answered.stderr);
     flooded.assert_bounded(
         "1,000 connections for health checks",
         GROWTH_SMALL,
         CONNECTIONS,
     );
     drop(silent);
-    wait_for("a health check is answered", || {
-        let live = ["health", "live", "--address", &address];
-        match flooded.cluster.via_any().run(&live) {
-            answered if answered.status == 0 => Ok(()),
-            refused => Err(refused.stderr),
-        }
-    });
     flooded.assert_recovers();
 }
 

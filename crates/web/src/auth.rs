@@ -3,7 +3,7 @@
 use crate::App;
 use crate::error::{ApiError, Refusal};
 use crate::extract::text_of;
-use crate::port::Peer;
+use crate::port::{Authenticated, Peer};
 use crate::rate::Sender;
 use crate::session::{Proof, Session};
 use axum::extract::{Extension, Request, State};
@@ -144,11 +144,13 @@ fn bearer(headers: &HeaderMap) -> Option<Sha256> {
 pub(crate) async fn guard(
     State((app, least)): State<(Arc<App>, Role)>,
     Extension(peer): Extension<Peer>,
+    Extension(connection): Extension<Authenticated>,
     request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
     let (mut head, body) = request.into_parts();
     let caller = admit(&app, &head.headers, peer.remote).await?;
+    connection.set();
     if rank(caller.actor.role) < rank(least) {
         let message = format!(
             "{} may not do this: it needs the {least} role",

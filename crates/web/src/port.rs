@@ -15,6 +15,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
 use tokio::task::{AbortHandle, JoinSet};
@@ -35,7 +36,30 @@ pub(crate) struct Peer {
     pub(crate) has_tls: bool,
 }
 
-/// The most open connections. Further ones are closed at once.
+/// Whether a request of a connection has had valid credentials. Clones share it, and each request has one in its
+/// extensions.
+#[derive(Clone, Default)]
+pub(crate) struct Authenticated(Arc<AtomicBool>);
+
+impl Authenticated {
+    /// Lets the connection keep its place.
+    pub(crate) fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
+    fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+/// A connection that has a place.
+struct Open {
+    remote: SocketAddr,
+    authenticated: Authenticated,
+    task: AbortHandle,
+}
+
+/// The most open connections. One more closes the oldest one without credentials, or else is closed itself.
 const CONNECTIONS_MAX: usize = 64;
 
 /// The same for one address, unless it is a proxy. A browser needs one or two.
@@ -70,25 +94,36 @@ pub(crate) async fn serve(
     mut incoming: BoxStream<'static, (Box<dyn Io>, SocketAddr)>,
 ) {
     let mut tasks = JoinSet::new();
-    let mut open: Vec<(IpAddr, AbortHandle)> = Vec::new();
+    let mut open: Vec<Open> = Vec::new();
     while let Some(Some((stream, remote))) = app.closing.run_until_cancelled(incoming.next()).await
     {
         while tasks.try_join_next().is_some() {}
-        open.retain(|(_, task)| !task.is_finished());
-        let of_address = open.iter().filter(|(ip, _)| *ip == remote.ip()).count();
-        let has_its_share =
-            of_address >= PER_ADDRESS_MAX && !app.settings.proxy.includes(remote.ip());
-        if open.len() >= CONNECTIONS_MAX || has_its_share {
+        if !make_room(
+            &mut open,
+            remote.ip(),
+            app.settings.proxy.includes(remote.ip()),
+        ) {
             tracing::debug!(%remote, "too many connections to the web UI");
             continue;
         }
-        let served = connection(Arc::clone(app), router.clone(), stream, remote);
+        let authenticated = Authenticated::default();
+        let served = connection(
+            Arc::clone(app),
+            router.clone(),
+            stream,
+            remote,
+            authenticated.clone(),
+        );
         let task = tasks.spawn(async move {
             if let Err(error) = served.await {
                 tracing::debug!(%remote, %error, "a connection to the web UI failed");
             }
         });
-        open.push((remote.ip(), task));
+        open.push(Open {
+            remote,
+            authenticated,
+            task,
+        });
     }
     drop(incoming);
     let ended = async { while tasks.join_next().await.is_some() {} };
@@ -97,11 +132,32 @@ pub(crate) async fn serve(
     }
 }
 
+/// Returns whether a further connection from `ip` has a place among the `open` ones, of which the oldest is first. An
+/// address that has its share displaces only its own connections.
+fn make_room(open: &mut Vec<Open>, ip: IpAddr, is_proxy: bool) -> bool {
+    open.retain(|other| !other.task.is_finished());
+    let is_own = |other: &Open| other.remote.ip() == ip;
+    let has_its_share =
+        !is_proxy && open.iter().filter(|other| is_own(other)).count() >= PER_ADDRESS_MAX;
+    if open.len() < CONNECTIONS_MAX && !has_its_share {
+        return true;
+    }
+    let yields = |other: &Open| !other.authenticated.is_set() && (is_own(other) || !has_its_share);
+    let Some(oldest) = open.iter().position(yields) else {
+        return false;
+    };
+    let Open { remote, task, .. } = open.remove(oldest);
+    tracing::debug!(%remote, "a connection to the web UI without credentials is displaced");
+    task.abort();
+    true
+}
+
 async fn connection(
     app: Arc<App>,
     router: Router,
     stream: Box<dyn Io>,
     remote: SocketAddr,
+    authenticated: Authenticated,
 ) -> io::Result<()> {
     // Browsers open connections in advance, and these must not delay a stop.
     let greeted = timeout(PATIENCE, handshake(&app, stream));
@@ -111,6 +167,7 @@ async fn connection(
     let (stream, has_tls) = greeted??;
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(Peer { remote, has_tls });
+        request.extensions_mut().insert(authenticated.clone());
         router.clone().oneshot(request.map(Unread::new))
     });
     let mut http = Builder::new(TokioExecutor::new());
@@ -146,4 +203,52 @@ async fn handshake(app: &App, stream: Box<dyn Io>) -> io::Result<(Box<dyn Io>, b
     }
     let stream = TlsAcceptor::from(app.node.tls()).accept(stream).await?;
     Ok((Box::new(stream), true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Connects from `10.0.0.HOST`, without credentials. Returns whether that gets a place.
+    fn connect(open: &mut Vec<Open>, host: u8) -> bool {
+        let remote = SocketAddr::from(([10, 0, 0, host], 1));
+        let is_proxy = false;
+        let has_place = make_room(open, remote.ip(), is_proxy);
+        open.extend(has_place.then(|| Open {
+            remote,
+            authenticated: Authenticated::default(),
+            task: tokio::spawn(std::future::pending::<()>()).abort_handle(),
+        }));
+        has_place
+    }
+
+    fn has(open: &[Open], host: u8) -> bool {
+        open.iter()
+            .any(|it| it.remote.ip() == IpAddr::from([10, 0, 0, host]))
+    }
+
+    #[tokio::test]
+    async fn a_full_port_closes_the_oldest_connection_without_credentials() {
+        let mut open = Vec::new();
+        connect(&mut open, 0);
+        open[0].authenticated.set();
+        assert!((1..=64).all(|host| connect(&mut open, host)));
+        assert_eq!(
+            [0, 1, 2, 64].map(|host| has(&open, host)),
+            [true, false, true, true]
+        );
+
+        open.iter().for_each(|it| it.authenticated.set());
+        assert!(!connect(&mut open, 65));
+        assert_eq!(open.len(), CONNECTIONS_MAX);
+    }
+
+    #[tokio::test]
+    async fn one_address_displaces_no_other() {
+        let mut open = Vec::new();
+        connect(&mut open, 1);
+        assert!((0..100).all(|_| connect(&mut open, 2)));
+        assert!(has(&open, 1));
+        assert_eq!(open.len(), 1 + PER_ADDRESS_MAX);
+    }
 }

@@ -1,7 +1,7 @@
 //! Server-sent events, and the limits of the port.
 
 use super::curl::Web;
-use crate::support::{Cluster, wait_for};
+use crate::support::Cluster;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Lines, Read as _};
@@ -91,7 +91,7 @@ fn a_stream_ends_when_its_caller_is_revoked() {
 }
 
 #[test]
-fn streams_and_connections_beyond_the_limits_are_refused() {
+fn streams_beyond_the_limit_are_refused() {
     let cluster = Cluster::of(1);
     let web = Web::of(&cluster, "n1");
     Events::open(&web).next("status");
@@ -122,28 +122,20 @@ fn streams_and_connections_beyond_the_limits_are_refused() {
     let answered: Vec<_> = refused.iter().filter(|status| *status != "000").collect();
     assert_eq!(answered, ["429"]);
     assert!(grown < 24 << 20, "{grown}");
+}
+
+#[test]
+fn silent_connections_yield_to_a_new_one_and_displace_no_stream() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    let mut events = Events::open(&web);
+    events.next("status");
 
     let began = Instant::now();
-    let connections: Vec<_> = (0..17)
-        .map(|_| TcpStream::connect(web.address()).unwrap())
-        .collect();
-    // Which one is closed depends on how many connections of curl the node still counts.
-    let is_closed = |mut connection: &TcpStream| {
-        connection.set_nonblocking(true).unwrap();
-        matches!(connection.read(&mut [0]), Ok(0))
-    };
-    wait_for("a connection is closed", || {
-        match connections.iter().any(is_closed) {
-            true => Ok(()),
-            false => Err(String::new()),
-        }
-    });
-    // An admitted connection stays for 10 s.
+    let silent = Vec::from_iter((0..64).map(|_| TcpStream::connect(web.address()).unwrap()));
+    web.post("/hosts", &super::nas()).json(201);
+    assert_eq!((&silent[0]).read(&mut [0]).unwrap(), 0);
+    // Any silent connection is closed after 10 s.
     assert!(began.elapsed() < Duration::from_secs(9));
-    drop(connections);
-    wait_for("the page answers", || {
-        Some(web.get("/me"))
-            .filter(|it| it.status == 200)
-            .ok_or_else(String::new)
-    });
+    events.next("change");
 }

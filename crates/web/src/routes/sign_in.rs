@@ -4,7 +4,7 @@ use crate::auth::{Caller, Credential, admit};
 use crate::call::request_key;
 use crate::error::{ApiError, Refusal};
 use crate::extract::{Json, NoOptions, Query};
-use crate::port::Peer;
+use crate::port::{Authenticated, Peer};
 use crate::rate::Sender;
 use crate::reply::Reply;
 use crate::session::{Proof, Session};
@@ -73,6 +73,7 @@ impl Me {
 pub(crate) async fn login(
     State(app): State<Arc<App>>,
     Extension(Peer { remote, .. }): Extension<Peer>,
+    Extension(connection): Extension<Authenticated>,
     _: Query<NoOptions>,
     headers: HeaderMap,
     Json(login): Json<Login>,
@@ -101,6 +102,7 @@ pub(crate) async fn login(
     };
     let (caller, proof) =
         signed_in.ok_or_else(|| ApiError::of(Refusal::LINK_UNKNOWN, LINK_UNKNOWN))?;
+    connection.set();
     tracing::info!(by = %caller.actor, from = %remote.ip(), with = ?caller.credential, "signed in");
     let cookie = Session::new(&app, caller.actor.clone(), proof, login.remember).cookie(&app);
     Ok((cookie, Reply::json(&Me::new(&app, &caller))).into_response())
@@ -168,6 +170,7 @@ pub(crate) struct MeOptions {
 pub(crate) async fn me(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<Peer>,
+    Extension(connection): Extension<Authenticated>,
     Query(MeOptions { optional }): Query<MeOptions>,
     headers: HeaderMap,
 ) -> Result<Reply, ApiError> {
@@ -175,6 +178,9 @@ pub(crate) async fn me(
         Err(error) if optional && error.status == StatusCode::UNAUTHORIZED => None,
         caller => Some(Me::new(&app, &caller?)),
     };
+    if me.is_some() {
+        connection.set();
+    }
     Ok(Reply::json(&me))
 }
 

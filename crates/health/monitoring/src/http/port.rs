@@ -8,13 +8,14 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
-/// The most open connections. Further ones are closed at once.
+/// The most open connections. One more closes the oldest, so that silent ones lock nobody out.
 const CONNECTIONS_MAX: usize = 64;
 
 /// How long a client may take to send its request.
@@ -33,15 +34,20 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 pub(super) async fn serve(node: &Arc<Node>, network: &dyn Network) {
     let mut listener = open(node, network).await;
     let mut connections = JoinSet::new();
+    let mut by_age: VecDeque<AbortHandle> = VecDeque::new();
     loop {
         let what = "a connection for health checks and metrics";
         let Some((stream, _)) = accepted(listener.accept().await, what).await else {
             continue;
         };
         while connections.try_join_next().is_some() {}
-        if connections.len() < CONNECTIONS_MAX {
-            connections.spawn(connection(Arc::clone(node), stream));
+        by_age.retain(|task| !task.is_finished());
+        if by_age.len() >= CONNECTIONS_MAX
+            && let Some(oldest) = by_age.pop_front()
+        {
+            oldest.abort();
         }
+        by_age.push_back(connections.spawn(connection(Arc::clone(node), stream)));
     }
 }
 
