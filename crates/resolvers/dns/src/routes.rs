@@ -36,7 +36,7 @@ use crate::zone::is_within;
 use dnsmasq::fallback::{self, AddedLine};
 use dnsmasq::{Settings, Switch, Target};
 use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 /// The input of a servers file.
@@ -224,13 +224,16 @@ pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> 
     let mut aliases = Vec::new();
     let is_alias = |row: &&Host| row.data.kind() == RecordType::CNAME && !row.data.is_wildcard();
     let answered = hosts.with_own_entries();
+    // Finding a reverse name reads all hosts of the address, and a proxy can have thousands.
+    let mut first_names = BTreeMap::new();
     for row in enabled_records(hosts).filter(is_alias) {
         let ends = short.hosts(answered, row.hostname.as_str());
         aliases.extend(ends.into_iter().filter_map(|host| {
             let address = host.address()?;
+            let first = first_names.entry(address);
             Some(Alias {
                 address,
-                first: answered.reverse(address)?,
+                first: (*first.or_insert_with(|| answered.reverse(address)))?,
                 name: &row.hostname,
             })
         }));

@@ -16,9 +16,9 @@ impl File<'_> {
         let addresses: BTreeSet<_> = enabled_records(hosts)
             .filter_map(|row| row.record()?.ip())
             .map(Address::new)
-            .filter(|address| hosts.reverse(*address).is_some())
             .collect();
-        for address in addresses {
+        let has_host = |address: &Address| hosts.reverse(*address).is_some();
+        for address in addresses.into_iter().filter(has_host) {
             let name = address.reverse_name();
             let has_record = matches!(hosts.lookup(&name), Lookup::Rows(_));
             if !has_record && !self.leads_elsewhere(&name, false) {
