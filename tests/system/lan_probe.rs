@@ -90,6 +90,44 @@ fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
 }
 
 #[test]
+fn a_terminal_gets_the_table_before_the_probe_and_again_if_that_changes_it() {
+    let switch = Switch::boot();
+    let router = switch.add_machine(1);
+    announce(&router, "192.168.1.1", "no-resolv");
+    let attic = node(&switch, "");
+    let doctor = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts doctor";
+    let cellar = switch.add_machine(12);
+    cellar.run(&format!(
+        "echo cellar >/proc/sys/kernel/hostname; systemctl restart dnsmasq
+        router-hosts join {} --connect --entries leave",
+        attic.json("router-hosts invite")["token"]
+    ));
+    attic.until("router-hosts doctor -f table | grep '^attic .* stays'");
+
+    // The first probe finds a server without the names, and the second one finds nothing new.
+    for (outcome_before, tables_after) in [("stays", 1), ("unknown", 0)] {
+        let (shown, _) = attic.type_in(doctor);
+        let (before, after) = shown.split_once("Asking the network").unwrap();
+        assert!(before.starts_with("Result: "), "{shown}");
+        assert_eq!(outcomes_without_attic(before), [outcome_before], "{shown}");
+        assert_eq!(
+            outcomes_without_attic(after),
+            vec!["unknown"; tables_after],
+            "{shown}"
+        );
+        assert!(!before.contains("nas.lan"), "{shown}");
+        assert!(after.contains("which lack nas.lan"), "{shown}");
+    }
+}
+
+/// The last cell in the row of attic, for each table of `doctor` in `text`.
+fn outcomes_without_attic(text: &str) -> Vec<&str> {
+    let rows = text.lines().filter(|line| line.starts_with("attic "));
+    rows.filter_map(|row| row.split_whitespace().last())
+        .collect()
+}
+
+#[test]
 fn adding_the_announced_router_ends_its_warning() {
     let switch = Switch::boot();
     let router = switch.add_machine(1);

@@ -86,6 +86,11 @@ pub async fn check(
     Ok(result.map(|(announced, _)| announced))
 }
 
+/// Whether [`check`] would probe the LAN. That function also reports why it cannot tell.
+pub fn is_due(status: &Status, config: &Path) -> bool {
+    matches!(Target::find(status, config, None), Ok(Some(_)))
+}
+
 /// Repeats a probe of this machine's LAN that has found a server without the names, because a router has just got them.
 pub async fn repeat_if_wrong(client: &mut Client, user: &impl User) {
     let config = crate::system::own_node::config_path();
@@ -116,36 +121,12 @@ async fn ask(
     interface: Option<&str>,
     user: &impl User,
 ) -> Result<Option<(AnnouncedDns, Vec<DhcpServer>)>, Failure> {
-    if !is_permitted() {
+    let Some(target) = Target::find(status, config, interface)? else {
         return Ok(None);
-    }
-    let config = crate::system::own_node::load(config)?;
+    };
+    let link = &target.link;
+    let site = target.site.as_deref().unwrap_or_default();
     let judgement = status.judgement();
-    let Some(machine) = judgement
-        .machines
-        .iter()
-        .find(|machine| machine.node.id == config.id)
-    else {
-        return Ok(None);
-    };
-    let site = machine.site.unwrap_or_default();
-    if status.answer.cluster_id != config.cluster.to_string()
-        || judgement.services_of(site).next().is_none()
-    {
-        return Ok(None);
-    }
-
-    let links = Link::all().map_err(failed)?;
-    let vip_interface = machine.node.vips.first().map(|vip| &*vip.interface);
-    let Some(own_link) =
-        link_of_node(&links, &config, vip_interface.or(interface)).map_err(failed)?
-    else {
-        return Ok(None);
-    };
-    let name = interface.unwrap_or(&own_link.name);
-    let Some(link) = links.iter().find(|link| link.name == name) else {
-        return Ok(None);
-    };
 
     user.note("Asking the network which DNS servers devices get.");
     // Chosen first, so that a new host reaches all resolvers during the probe.
@@ -167,7 +148,7 @@ async fn ask(
         age_seconds: None,
     };
 
-    if link.name == own_link.name
+    if target.is_own_link
         && let Err(Failure { message, .. }) = client.report_announced_dns(announced.clone()).await
     {
         user.warn(&format!("the status will lack this result: {message}"));
@@ -177,11 +158,60 @@ async fn ask(
         judgement
             .machines
             .iter()
-            .filter(|other| other.site == machine.site),
+            .filter(|other| other.site == target.site.as_deref()),
     );
     let senders = heard.senders.iter();
     let dhcp_servers = senders.filter_map(|sender| DhcpServer::of(*sender, &of_site));
     Ok(Some((announced, dhcp_servers.collect())))
+}
+
+/// The LAN that a node probes.
+struct Target {
+    link: Link,
+    /// Whether the node is on that link.
+    is_own_link: bool,
+    site: Option<String>,
+}
+
+impl Target {
+    /// `None` unless the conditions of [`check`] hold.
+    fn find(
+        status: &Status,
+        config: &Path,
+        interface: Option<&str>,
+    ) -> Result<Option<Self>, Failure> {
+        if !is_permitted() {
+            return Ok(None);
+        }
+        let config = crate::system::own_node::load(config)?;
+        let judgement = status.judgement();
+        let mut machines = judgement.machines.iter();
+        let Some(machine) = machines.find(|machine| machine.node.id == config.id) else {
+            return Ok(None);
+        };
+        let site = machine.site.unwrap_or_default();
+        if status.answer.cluster_id != config.cluster.to_string()
+            || judgement.services_of(site).next().is_none()
+        {
+            return Ok(None);
+        }
+
+        let links = Link::all().map_err(failed)?;
+        let vip_interface = machine.node.vips.first().map(|vip| &*vip.interface);
+        let Some(own_link) =
+            link_of_node(&links, &config, vip_interface.or(interface)).map_err(failed)?
+        else {
+            return Ok(None);
+        };
+        let own_name = own_link.name.clone();
+        let name = interface.unwrap_or(&own_name);
+        let link = links.into_iter().find(|link| link.name == name);
+        Ok(link.map(|link| Self {
+            link,
+            is_own_link: name == own_name,
+            site: machine.site.map(str::to_owned),
+        }))
+    }
 }
 
 /// What a new device gets.

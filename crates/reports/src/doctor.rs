@@ -4,6 +4,8 @@
 
 mod table;
 
+pub use table::{Details, Overview};
+
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -4,30 +4,15 @@ use super::{Advice, Cost, DnsOutcome, Doctor, Level, Outcome, Part};
 use crate::table::Table;
 use crate::user_command;
 use crate::{Page, Report, escape_controls};
+use serde::Serialize;
 
 impl Report for Doctor {
     fn table(&self, page: Page) -> String {
-        let mut titles = self.dns_titles();
-        // Beside the column of a router, a bare DNS would read as all DNS. CSV keeps its title.
-        if let [_, _, ..] = *titles
-            && let Some(bare) = titles.iter_mut().find(|title| *title == "DNS")
-        {
-            bare.push_str(" AT THE NODES");
-        }
-        let todo = escape_controls(&self.lists());
-        let result = escape_controls(&self.result());
-        let caveat = self.caveat.as_ref().map_or_else(String::new, |caveat| {
-            escape_controls(&format!("{caveat}.\n"))
-        });
-        let text = format!(
-            "Result: {result}.\n{caveat}\n{}{}\n{todo}",
-            self.grid(&titles).text_or_blocks(page),
-            escape_controls(&self.doubts()),
-        );
-        if self.has_sudo {
-            return user_command::for_machines(&text);
-        }
-        text
+        self.paragraphs(&[
+            self.result_line() + &self.caveat_line(),
+            self.costs(page),
+            self.lists(),
+        ])
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -39,7 +24,76 @@ impl Report for Doctor {
     }
 }
 
+/// The result and the table, which a terminal shows before the probe of the LAN.
+#[derive(Serialize, Debug)]
+pub struct Overview<'a>(pub &'a Doctor);
+
+impl Report for Overview<'_> {
+    fn table(&self, page: Page) -> String {
+        let Self(doctor) = self;
+        doctor.paragraphs(&[doctor.result_line(), doctor.costs(page)]) + "\n"
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        self.0.csv()
+    }
+
+    fn quotes_commands(&self) -> bool {
+        true
+    }
+}
+
+/// What an [`Overview`] leaves out: the caveat and the lists.
+#[derive(Serialize, Debug)]
+pub struct Details<'a>(pub &'a Doctor);
+
+impl Report for Details<'_> {
+    fn table(&self, _: Page) -> String {
+        let Self(doctor) = self;
+        doctor.paragraphs(&[doctor.caveat_line(), doctor.lists()])
+    }
+
+    fn csv(&self) -> Vec<Vec<String>> {
+        self.0.csv()
+    }
+
+    fn quotes_commands(&self) -> bool {
+        true
+    }
+}
+
 impl Doctor {
+    /// Joins texts with empty lines, and spells their commands for the machines of the cluster.
+    fn paragraphs(&self, texts: &[String]) -> String {
+        let text = texts.join("\n");
+        if self.has_sudo {
+            return user_command::for_machines(&text);
+        }
+        text
+    }
+
+    fn result_line(&self) -> String {
+        escape_controls(&format!("Result: {}.\n", self.result()))
+    }
+
+    fn caveat_line(&self) -> String {
+        self.caveat.as_ref().map_or_else(String::new, |caveat| {
+            escape_controls(&format!("{caveat}.\n"))
+        })
+    }
+
+    /// The table, with the causes of its unknown outcomes.
+    fn costs(&self, page: Page) -> String {
+        let mut titles = self.dns_titles();
+        // Beside the column of a router, a bare DNS would read as all DNS. CSV keeps its title.
+        if let [_, _, ..] = *titles
+            && let Some(bare) = titles.iter_mut().find(|title| *title == "DNS")
+        {
+            bare.push_str(" AT THE NODES");
+        }
+        self.grid(&titles).text_or_blocks(page) + &escape_controls(&self.doubts())
+    }
+
     /// The danger, and whether changes would wait for a confirmation.
     fn result(&self) -> String {
         let mut clauses = Vec::from_iter(self.danger.as_deref());
@@ -78,7 +132,7 @@ impl Doctor {
                 lists.push(format!("{title}\n{lines}"));
             }
         }
-        lists.join("\n")
+        escape_controls(&lists.join("\n"))
     }
 
     fn dns_titles(&self) -> Vec<String> {

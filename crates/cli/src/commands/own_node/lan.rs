@@ -11,6 +11,12 @@ use machine::setup::own_node::config_path;
 use reports::failure::{Exit, Failure};
 use reports::status::Status;
 
+/// Whether [`probe`] would send one.
+pub(in crate::commands) fn is_due(status: &Status, global: &Global) -> Result<bool, Failure> {
+    let config = config_path(&settings(global)?);
+    Ok(config.is_some_and(|config| machine::lan::is_due(status, &config)))
+}
+
 /// Puts the result of a new probe into `status`, if this user can send one.
 pub(in crate::commands) async fn probe(
     mut status: Status,
