@@ -39,6 +39,28 @@ fn assert_prints(machine: &Machine, script: &str, words: &str) -> String {
     printed
 }
 
+/// Runs a command that adds a virtual IP. The service for it starts only after the `router` has got both rounds of a probe, and
+/// no further probe may follow. Returns what the command has printed.
+#[track_caller]
+fn assert_probes_beside_service(machine: &Machine, router: &Machine, command: &str) -> String {
+    machine.run(&format!(
+        r#"mkdir /run/held
+        printf '%s\n' '#!/bin/sh' 'while [ "$*" = "restart router-hosts-vip" -a ! -e /tmp/go ]; do sleep 0.1; done' \
+            'exec /run/tools/systemctl "$@"' >/run/held/systemctl
+        chmod +x /run/held/systemctl
+        (set +e; PATH=/run/held:$PATH {command}; echo $? >/tmp/status) >/tmp/printed 2>&1 </dev/null &"#
+    ));
+    let has_one_probe = "test $(grep -c DHCPOFFER /run/dhcp.log) = 2";
+    router.until(has_one_probe);
+    machine.run("touch /tmp/go");
+    machine.until("test -s /tmp/status");
+
+    let printed = machine.run("cat /tmp/printed");
+    assert_eq!(machine.run("cat /tmp/status"), "0\n", "{printed}");
+    router.run(has_one_probe);
+    Vec::from_iter(printed.split_whitespace()).join(" ")
+}
+
 #[test]
 fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
     let switch = Switch::boot();
@@ -55,7 +77,8 @@ fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
     assert!(!router.run("cat /run/dhcp.log").contains("DHCPDISCOVER"));
 
     let fact = "also ask 2001:db8:1::1, which lacks nas.lan";
-    let printed = assert_prints(&attic, VIP_ADD, fact);
+    let printed = assert_probes_beside_service(&attic, &router, VIP_ADD);
+    assert!(printed.contains(fact), "{printed}");
     assert!(printed.ends_with("reconnect the devices."), "{printed}");
     assert!(printed.contains("usually the router"), "{printed}");
     attic.run("systemctl restart router-hosts");
@@ -158,7 +181,9 @@ fn the_first_machine_of_a_virtual_ip_names_the_ipv6_server_and_leaves_dhcp_alone
         printf 'no-resolv\\nhost-record=nas.lan,192.168.1.7\\n' >/etc/dnsmasq.conf; systemctl restart dnsmasq",
     );
     let init = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts init --address 192.168.1.11 --vip 192.168.1.53 -f table";
-    let printed = assert_prints(&attic, init, "also ask 2001:db8:1::1, which lacks nas.lan");
+    let printed = assert_probes_beside_service(&attic, &router, init);
+    let fact = "also ask 2001:db8:1::1, which lacks nas.lan";
+    assert!(printed.contains(fact), "{printed}");
     assert!(!printed.contains("in the DHCP settings"), "{printed}");
 }
 
@@ -178,6 +203,23 @@ fn silence_is_unknown_and_a_server_on_the_same_machine_is_heard() {
          and 192.0.2.9, which is outside this network. Enter only 192.168.1.11 ",
     );
     assert!(!printed.contains("get are unknown"), "{printed}");
+}
+
+#[test]
+fn a_machine_that_serves_dhcp_probes_after_its_other_steps() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let attic = node(&switch, "");
+    announce(&attic, "192.168.1.53", "");
+    attic.run(
+        r#"mkdir /run/noting
+        printf '%s\n' '#!/bin/sh' '[ "$*" != "restart router-hosts-vip" ] || cp /run/dhcp.log /tmp/before' \
+            'exec /run/tools/systemctl "$@"' >/run/noting/systemctl
+        chmod +x /run/noting/systemctl"#,
+    );
+    let add = format!("PATH=/run/noting:$PATH {VIP_ADD}");
+    assert_prints(&attic, &add, "The network announces 192.168.1.53");
+    assert!(!attic.run("cat /tmp/before").contains("DHCPDISCOVER"));
 }
 
 #[test]

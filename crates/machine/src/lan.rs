@@ -1,8 +1,9 @@
 //! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 83).
 //!
-//! The probe broadcasts. `ask` and `offered` are the only ways to send it, and have all conditions for that.
+//! The probe broadcasts. `ask`, `offered` and `EarlyProbe` are the only ways to send it, and have all conditions for that.
 
 mod dhcp_servers;
+mod early;
 mod link;
 pub mod packets;
 mod probe;
@@ -10,6 +11,7 @@ mod servers;
 mod sockets;
 
 pub(crate) use dhcp_servers::DhcpServer;
+pub(crate) use early::EarlyProbe;
 
 use crate::User;
 use crate::system::node_client::client_of_node;
@@ -44,6 +46,7 @@ pub(crate) struct Described {
 pub(crate) async fn described(
     files: &ClientFiles,
     interface: Option<&str>,
+    early: EarlyProbe,
     describe: fn(&Judgement<'_>, &AnnouncedDns) -> Vec<String>,
     user: &impl User,
 ) -> Described {
@@ -54,7 +57,7 @@ pub(crate) async fn described(
     let checked = Box::pin(async {
         let mut client = client_of_node(files, Some(CALL_TIME)).await?;
         let status = client.status_without_hashes().await?;
-        let result = ask(&mut client, &status, &config, interface, user).await?;
+        let result = ask(&mut client, &status, &config, interface, early, user).await?;
         Ok(result.map(|(announced, dhcp_servers)| Described {
             sentences: describe(&status.judgement(), &announced),
             dhcp_servers,
@@ -82,7 +85,8 @@ pub async fn check(
     interface: Option<&str>,
     user: &impl User,
 ) -> Result<Option<AnnouncedDns>, Failure> {
-    let result = ask(client, status, config, interface, user).await?;
+    let early = EarlyProbe::default();
+    let result = ask(client, status, config, interface, early, user).await?;
     Ok(result.map(|(announced, _)| announced))
 }
 
@@ -119,6 +123,7 @@ async fn ask(
     status: &Status,
     config: &Path,
     interface: Option<&str>,
+    early: EarlyProbe,
     user: &impl User,
 ) -> Result<Option<(AnnouncedDns, Vec<DhcpServer>)>, Failure> {
     let Some(target) = Target::find(status, config, interface)? else {
@@ -133,7 +138,7 @@ async fn ask(
     let sample = Sample::choose(client, status).await?;
     let mut interrupt = Interrupt::watch();
     let heard = tokio::select! {
-        heard = probe::run(link) => heard.map_err(failed)?,
+        heard = early.heard(link) => heard.map_err(failed)?,
         () = interrupt.comes() => return Err(Failure::of(reasons::INTERRUPTED, "the probe was interrupted")),
     };
     let announced = AnnouncedDns {

@@ -26,6 +26,7 @@ pub use report::{VipAdded, VipRemoved};
 pub(crate) use users_keepalived::{UsersKeepalived, note_way_back};
 
 use crate::User;
+use crate::lan::EarlyProbe;
 use crate::machine_names::MachineNames;
 use crate::resolver::pinning;
 use crate::resolver::{Kind, find::Resolver};
@@ -381,6 +382,8 @@ pub fn add<P>(
     let all = [settings.without(address), vec![new.clone()]].concat();
     vip::text(&all).map_err(Failure::usage)?;
     let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::find_or_offer(user)?));
+    let node_config = settings.path.with_file_name("node.toml");
+    let early_probe = EarlyProbe::begin(&node_config, Some(&new.interface));
     let (bar, listener) = (progress(), Listener::open(own));
     let is_here = interfaces.have(address.into());
     let heard = LazyCell::new(|| {
@@ -577,6 +580,7 @@ pub fn add<P>(
         Ok(crate::lan::described(
             &files,
             Some(&new.interface),
+            early_probe,
             client::doctor::probe_result,
             user,
         )

@@ -7,6 +7,7 @@ use client::{Client, Listing};
 use dns::query::{Family, Question};
 use futures::future::join_all;
 use hosts::{Host, HostFields, Hostname};
+use identity::clock::{Clock as _, SystemClock};
 use proto::cluster::AnnouncedServer;
 use proto::cluster::announced_server::Outcome;
 use proto::convert::Consistency;
@@ -14,7 +15,7 @@ use reports::failure::Failure;
 use reports::status::Status;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// Tests all servers at once, except for the `own` ones of the cluster.
 pub(super) async fn test(
@@ -52,6 +53,8 @@ pub(super) struct Sample {
     pub(super) name: Hostname,
     addresses: Vec<IpAddr>,
     question: Question,
+    /// When the last change of the host has had [`DELIVERY_TIME`].
+    delivered: Instant,
 }
 
 impl Sample {
@@ -87,7 +90,10 @@ impl Sample {
         let namesakes = hosts
             .iter()
             .filter(|other| other.enabled && other.names().any(|other| *other == name));
+        let now = SystemClock.now().as_millis();
+        let age = Duration::from_millis(now.saturating_sub(host.updated.as_millis()));
         Some(Self {
+            delivered: Instant::now() + DELIVERY_TIME.saturating_sub(age),
             addresses: namesakes
                 .filter_map(|other| Some(other.address()?.ip()))
                 .collect(),
@@ -101,6 +107,7 @@ impl Sample {
             tracing::info!(%server, %error, "no route to an announced server");
             return Outcome::Unspecified;
         }
+        sleep_until(self.delivered).await;
         for _ in 0..ATTEMPTS {
             let asked = dns_client::ask_over_udp(server, None, self.question.bytes());
             let Ok(Ok(bytes)) = timeout(REPLY_TIME, asked).await else {
@@ -135,6 +142,9 @@ fn suitability(host: &HostFields) -> Option<(bool, bool)> {
 fn first_label(name: &str) -> &str {
     name.split_once('.').map_or(name, |(label, _)| label)
 }
+
+/// How long a new host may take to reach a router. Only an early probe can have ended sooner.
+const DELIVERY_TIME: Duration = Duration::from_secs(5);
 
 const ATTEMPTS: usize = 2;
 

@@ -1,7 +1,8 @@
 //! Starts a node that has its files, and performs the further steps of a setup.
 //!
 //! ```text
-//! service ──► connect ──► follow ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
+//! service ──► connect ──► follow ──► virtual IP ──► tiebreaker ──► report
+//!                                └─► ask the LAN ────────────────┘
 //! ```
 //!
 //! Each step begins with the present state, so a repeated command finishes a setup. The report comes also after a step has failed.
@@ -13,6 +14,7 @@ use super::take_over::Choice;
 use super::{Options, dns_steps, entries, running, virtual_ip};
 use crate::User;
 use crate::following::{self, Edits, has_entries_here};
+use crate::lan::EarlyProbe;
 use crate::resolver::offer::Offered;
 use crate::resolver::{comparison, pinning};
 use crate::system::ports::is_open;
@@ -93,7 +95,9 @@ pub(super) async fn finish(
         None => running::ended_schedule(client, config).await,
     };
 
-    let (offered, mut failures) = set_up_dns(machine, setup, config, origin, user).await?;
+    let mut probe = EarlyProbe::default();
+    let (offered, mut failures) =
+        set_up_dns(machine, setup, config, origin, &mut probe, user).await?;
     for detail in &offered.details {
         tracing::info!("{detail}");
     }
@@ -139,7 +143,7 @@ pub(super) async fn finish(
         if is_first && router.is_none() {
             report.router = gateway::address();
         }
-        add_next_steps(&mut report, machine, setup, config, user).await;
+        add_next_steps(&mut report, machine, setup, config, probe, user).await;
     }
     user.report(&WithChanged::created(report))?;
     first_failure(failures, user)?;
@@ -216,6 +220,7 @@ async fn set_up_dns(
     setup: &Options,
     config: &Config,
     origin: Origin,
+    probe: &mut EarlyProbe,
     user: &impl User,
 ) -> Result<(Offered, Vec<Failure>), Failure> {
     let Origin {
@@ -259,10 +264,13 @@ async fn set_up_dns(
         Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
         finished => failures.extend(finished.err()),
     }
+    if choice.has_address() && !is_unfit {
+        *probe = virtual_ip::early_probe(machine);
+    }
     failures.extend(choice.apply(machine, is_unfit, user).await.err());
     if has_resolver && !is_unfit {
         failures.extend(
-            virtual_ip::set_up(machine, setup, may_ask, user)
+            virtual_ip::set_up(machine, setup, may_ask, probe, user)
                 .await
                 .err(),
         );
@@ -293,6 +301,7 @@ async fn add_next_steps(
     machine: &Machine,
     setup: &Options,
     config: &Config,
+    probe: EarlyProbe,
     user: &impl User,
 ) {
     let client = &machine.client;
@@ -309,7 +318,7 @@ async fn add_next_steps(
         } else {
             doctor::probe_result
         };
-        let probe = crate::lan::described(client, None, describe, user).await;
+        let probe = crate::lan::described(client, None, probe, describe, user).await;
         report.announced_dns = probe.sentences;
         crate::vip::name_dhcp_servers(report, &probe.dhcp_servers);
     }

@@ -3,6 +3,7 @@
 use super::machine::Machine;
 use super::{Options, take_over};
 use crate::User;
+use crate::lan::EarlyProbe;
 use crate::system::apt;
 use crate::vip::UsersKeepalived;
 use reports::failure::{Exit, Failure, reasons};
@@ -14,17 +15,19 @@ pub(super) fn present(machine: &Machine) -> Result<Vec<Ipv4Addr>, Failure> {
     Ok(all.iter().map(|vip| vip.address).collect())
 }
 
-/// Adds the virtual IP of `setup`. Without one, asks for one if it `may_ask`.
+/// Adds the virtual IP of `setup`. Without one, asks for one if it `may_ask`. The `probe` begins with those steps.
 pub(super) async fn set_up(
     machine: &Machine,
     setup: &Options,
     may_ask: bool,
+    probe: &mut EarlyProbe,
     user: &impl User,
 ) -> Result<(), Failure> {
     let present = present(machine)?;
     match setup.vip {
         Some(address) if present.contains(&address) => Ok(()),
         Some(address) => {
+            *probe = early_probe(machine);
             if take_over::share(machine, address, user).await? {
                 return Ok(());
             }
@@ -32,9 +35,17 @@ pub(super) async fn set_up(
             Err(Failure::of(reasons::VIP, message)
                 .hint("correct the cause, and run the command again"))
         }
-        None if may_ask && present.is_empty() => ask(machine, setup, user).await,
+        None if may_ask && present.is_empty() => ask(machine, setup, probe, user).await,
         None => Ok(()),
     }
+}
+
+/// Begins the probe for the report of the setup, which only a running node has.
+pub(super) fn early_probe(machine: &Machine) -> EarlyProbe {
+    if machine.service.is_none() {
+        return EarlyProbe::default();
+    }
+    EarlyProbe::begin(&machine.config, None)
 }
 
 /// Fails if a keepalived of the user has `address`, and cannot or may not be replaced. It changes nothing.
@@ -58,7 +69,12 @@ pub(super) async fn confirm_replacement(
     Ok(())
 }
 
-async fn ask(machine: &Machine, setup: &Options, user: &impl User) -> Result<(), Failure> {
+async fn ask(
+    machine: &Machine,
+    setup: &Options,
+    probe: &mut EarlyProbe,
+    user: &impl User,
+) -> Result<(), Failure> {
     let question = if vip::keepalived().is_some() {
         "Virtual IP for failover: a free address outside the DHCP range (Enter: none): "
     } else if apt::is_usable() {
@@ -97,6 +113,7 @@ async fn ask(machine: &Machine, setup: &Options, user: &impl User) -> Result<(),
         if vip::keepalived().is_none() {
             apt::install(&["keepalived"], user)?;
         }
+        *probe = early_probe(machine);
         if take_over::share(machine, address, user).await? {
             return Ok(());
         }
