@@ -210,6 +210,22 @@ fn a_failed_step_leaves_the_earlier_settings_running() {
     }
 }
 
+#[test]
+fn a_setup_reloads_systemd_once_before_it_starts_the_services() {
+    let machine = Machine::boot();
+    machine.run(&format!(
+        r#"systemctl restart dnsmasq; mkdir /run/noting
+        printf '%s\n' '#!/bin/sh' 'echo "$*" >>/run/calls' 'exec /run/tools/systemctl "$@"' >/run/noting/systemctl
+        chmod +x /run/noting/systemctl
+        PATH=/run/noting:$PATH {INIT} --connect"#
+    ));
+    // Without that option, `enable` reloads, too.
+    assert_eq!(
+        machine.run("grep -E '^(enable|daemon-reload|restart router-hosts-root)' /run/calls"),
+        "enable --no-reload router-hosts-root\nenable --no-reload router-hosts\ndaemon-reload\nrestart router-hosts-root\n"
+    );
+}
+
 /// Starts a dnsmasq that does not read /etc/dnsmasq.d, so that it takes no lines.
 pub(crate) const WITHOUT_DIRECTORY: &str =
     "systemctl stop dnsmasq; dnsmasq -x /run/dnsmasq/dnsmasq.pid -u nobody";

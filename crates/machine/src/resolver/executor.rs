@@ -216,11 +216,6 @@ impl<'a> Executor<'a> {
         let _hand_over = self.hand_over();
         let mut changed = self.to.replace(self.from, &self.edits)?;
         changed.resolvers.retain(|kind| kind.runs());
-        if changed.node
-            && let Some(service) = self.node.service
-        {
-            service.reload()?;
-        }
         changed.node &= ports::is_open(&self.node.config.listen).await;
         self.restart(changed).await
     }
@@ -331,9 +326,7 @@ impl<'a> Executor<'a> {
 
     fn restart_unit(&self, service: Service, unit: Unit) -> Result<(), Failure> {
         match unit {
-            Unit::Node => service
-                .reload()
-                .and_then(|()| service.tell("restart", NODE)),
+            Unit::Node => service.tell("restart", NODE),
             Unit::Container | Unit::Process => {
                 self.contained.as_ref().map_or(Ok(()), Control::reload)
             }

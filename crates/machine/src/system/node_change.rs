@@ -61,7 +61,6 @@ impl Target for NodeService {
         // The resolver may need the node for wildcards.
         let _hand_over = HandOver::begin();
         tokio::time::sleep(CLOSE_TIME).await;
-        service.reload()?;
         service.restart()?;
         until_started(&load(&self.config)?.listen).await
     }

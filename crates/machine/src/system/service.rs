@@ -95,15 +95,20 @@ impl Service {
         if self == Self::Image {
             return self.restart();
         }
-        self.install()?;
-        self.enable(ROOT)?;
-        self.enable(NODE)
+        self.install_files()?;
+        self.enable_all(&[ROOT, NODE])
     }
 
     /// Gives the machine the user of the node, the owners of its files, and the files of both services.
     ///
     /// It stops a node whose files change their owner, as after an upgrade from 0.10, and starts nothing.
     pub(crate) fn install(self) -> Result<(), Failure> {
+        self.install_files()?;
+        self.reload()
+    }
+
+    /// As [`Self::install`], without the reload.
+    fn install_files(self) -> Result<(), Failure> {
         if self == Self::Systemd {
             upgrade::prepare_units()?;
         }
@@ -137,9 +142,19 @@ impl Service {
 
     /// Restarts the service `name` with its present files, and lets it start with the machine.
     pub(crate) fn enable(self, name: &str) -> Result<(), Failure> {
+        self.enable_all(&[name])
+    }
+
+    /// As [`Self::enable`], in the order of `names`. systemd reloads once, which takes seconds on a small machine.
+    fn enable_all(self, names: &[&str]) -> Result<(), Failure> {
+        for name in names {
+            match self {
+                Self::Systemd => run(&["systemctl", "enable", "--no-reload", name])?,
+                Self::Procd | Self::Image => self.tell("enable", name)?,
+            }
+        }
         self.reload()?;
-        self.tell("enable", name)?;
-        self.tell("restart", name)
+        names.iter().try_for_each(|name| self.tell("restart", name))
     }
 
     /// Stops the service `name`, which no longer starts with the machine.
@@ -210,8 +225,7 @@ fn install_units() -> Result<(), Failure> {
             install(&unit(UNITS[0], name), &text, 0o644)?;
         }
     }
-    upgrade::remove_drop_ins()?;
-    Service::Systemd.reload()
+    upgrade::remove_drop_ins()
 }
 
 /// Whether this program has written the unit `name`.
