@@ -20,7 +20,7 @@ mod watchdog;
 pub(crate) use dhcp::{name_dhcp_servers, openwrt_steps};
 pub(crate) use keepalived::install_command;
 pub use keepalived::run;
-pub(crate) use last::{holds_one, refuse_last, warn_of_last};
+pub(crate) use last::{holds_one, refuse_known_last, refuse_last, warn_of_last};
 pub use process::become_keepalived;
 pub use report::{VipAdded, VipRemoved};
 pub(crate) use users_keepalived::{UsersKeepalived, note_way_back};

@@ -16,6 +16,7 @@ use crate::resolver::withdraw::{
     reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
     withdraw_reservations,
 };
+use crate::system::hand_over::HandOver;
 use crate::system::node_client::client_of_node;
 use crate::system::{Service, flash_copy, require_root, vote_folders};
 use crate::{User, resolver, sharing, vip};
@@ -81,7 +82,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     // A former node cannot ask the others, and must be able to give up an address that it still holds.
     let is_guarded = !force && matches!(place, Place::Member(..) | Place::Alone(_));
     match is_guarded {
-        true if asks => drop(vip::refuse_last(&directory, service).await?),
+        true if asks => vip::refuse_known_last(&directory, service).await?,
         false if vip::holds_one(&directory)? => vip::warn_of_last(&directory, user).await,
         _ => {}
     }
@@ -167,20 +168,24 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     } else {
         saved_names.as_ref()
     };
+    let mut hand_over = HandOver::default();
     if let Place::Member(mut client, own) = place {
         let names = due_before_stop.take();
         let mut attempt = async |is_confirmed| {
             let mut removal = async || remove(&mut client, &own, is_confirmed).await;
             match names {
                 Some(names) => names::hand_over_before(removal, names, user).await,
-                None => removal().await,
+                None => removal().await.map(|()| HandOver::default()),
             }
         };
         // The resolver has its own settings during the question, which the user may never answer.
-        if let Err(refusal) = attempt(arguments.yes).await {
-            user.confirm_removal(refusal).await?;
-            attempt(true).await?;
-        }
+        hand_over = match attempt(arguments.yes).await {
+            Ok(hand_over) => hand_over,
+            Err(refusal) => {
+                user.confirm_removal(refusal).await?;
+                attempt(true).await?
+            }
+        };
     }
     for vip in vip::remove_all(&directory, service)? {
         user.note(&format!(
@@ -189,6 +194,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
         ));
         vip::note_way_back(vip.address, user);
     }
+    hand_over.end_without_return();
     if let Some(names) = due_before_stop {
         names.hand_over().await.map_err(not_kept)?;
     }

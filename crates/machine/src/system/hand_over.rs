@@ -31,6 +31,20 @@ pub(crate) struct HandOver {
 impl HandOver {
     /// Blocks until each address with a ready standby has left, for [`MOVE_TIME`] at most. Guards may be nested.
     pub(crate) fn begin() -> Self {
+        Self::to_standby(Readiness::Ready)
+    }
+
+    /// As [`Self::begin`], for a machine that is about to give up its addresses. The standby need not have all its names.
+    pub(crate) fn before_leaving() -> Self {
+        Self::to_standby(Readiness::Behind)
+    }
+
+    /// Ends the requests of a machine that has given up its addresses.
+    pub(crate) fn end_without_return(mut self) {
+        self.lent.clear();
+    }
+
+    fn to_standby(needed: Readiness) -> Self {
         let mut guard = Self::default();
         if !vip::is_running() {
             return guard;
@@ -62,7 +76,7 @@ impl HandOver {
         if !awaited.is_empty() {
             thread::sleep(REQUEST_TIME);
         }
-        for address in with_ready_standby(held) {
+        for address in with_standby(held, needed) {
             if guard.request(address) {
                 guard.lent.push(address);
             }
@@ -115,13 +129,13 @@ fn wait_until(limit: Duration, is_done: impl Fn() -> bool) -> bool {
     true
 }
 
-/// Those of the `held` addresses that can move without a loss of names.
-fn with_ready_standby(held: Vec<Ipv4Addr>) -> Vec<Ipv4Addr> {
+/// Those of the `held` addresses whose standby has at least the `needed` readiness.
+fn with_standby(held: Vec<Ipv4Addr>, needed: Readiness) -> Vec<Ipv4Addr> {
     if held.is_empty() {
         return held;
     }
     // The caller blocks its own runtime.
-    let asked = thread::spawn(|| in_one_thread(ask_cluster(held))).join();
+    let asked = thread::spawn(move || in_one_thread(ask_cluster(held, needed))).join();
     let ready = asked.unwrap_or_else(|cause| panic::resume_unwind(cause));
     ready.unwrap_or_else(|failure| {
         tracing::info!(cause = failure.message, "no standby is known to be ready");
@@ -129,7 +143,7 @@ fn with_ready_standby(held: Vec<Ipv4Addr>) -> Vec<Ipv4Addr> {
     })
 }
 
-async fn ask_cluster(mut held: Vec<Ipv4Addr>) -> Result<Vec<Ipv4Addr>, Failure> {
+async fn ask_cluster(mut held: Vec<Ipv4Addr>, needed: Readiness) -> Result<Vec<Ipv4Addr>, Failure> {
     let own_id = load(&config_path())?.id;
     let settings = ClientFiles::new(system_directory()).settings(Vec::new())?;
     let mut client = Client::new(&settings, Some(STATUS_TIME))?;
@@ -140,11 +154,11 @@ async fn ask_cluster(mut held: Vec<Ipv4Addr>) -> Result<Vec<Ipv4Addr>, Failure> 
         let at = |address: &Ipv4Addr| readiness(&judgement, &address.to_string(), own_id);
         let may_improve = held.iter().any(|address| match at(address) {
             Readiness::Recovering => begun.elapsed() < RECOVERY_TIME,
-            Readiness::Behind => begun.elapsed() < CATCH_UP_TIME,
+            Readiness::Behind => needed == Readiness::Ready && begun.elapsed() < CATCH_UP_TIME,
             Readiness::Unfit | Readiness::Ready => false,
         });
         if !may_improve {
-            held.retain(|address| at(address) == Readiness::Ready);
+            held.retain(|address| at(address) >= needed);
             return Ok(held);
         }
         tokio::time::sleep(PAUSE).await;

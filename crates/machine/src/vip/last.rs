@@ -30,7 +30,21 @@ pub(crate) async fn refuse_last(
     begin_leaving(&settings, &all).await
 }
 
-/// The same as a warning, for a step that must not fail.
+/// The same by the present reports alone, before a question. They may be outdated, so [`refuse_last`] must follow.
+pub(crate) async fn refuse_known_last(
+    directory: &Path,
+    service: Option<Service>,
+) -> Result<(), Failure> {
+    let settings = Settings::read(directory, service)?;
+    for vip in &settings.all {
+        if !has_returned(vip.address.into()) {
+            check_successor(&settings, vip.address).await?;
+        }
+    }
+    Ok(())
+}
+
+/// [`refuse_last`] as a warning, for a step that must not fail.
 pub(crate) async fn warn_of_last(directory: &Path, user: &impl User) {
     if let Err(failure) = refuse_last(directory, None).await {
         user.warn(&failure.message);

@@ -1,6 +1,6 @@
-//! The job restarts the resolver of the holder.
+//! The job or `cluster leave` restarts the resolver of the holder.
 
-use super::{A, ADD, HOLDS, Lan, RESTART_RESOLVER, has_rank, until};
+use super::{A, ADD, B, HOLDS, Lan, RESTART_RESOLVER, has_rank, until};
 use crate::support::wait_for;
 use test_support::needs;
 
@@ -52,4 +52,32 @@ fn a_standby_answers_while_the_job_restarts_the_resolver() {
     assert!(refusals.contains("packets 0 "), "{refusals}");
     // 55 is the code of this digit.
     assert_eq!(lan.last_bytes(), "7\n");
+}
+
+#[test]
+fn a_holder_that_leaves_moves_the_address_once() {
+    needs::programs(&["keepalived", "nft"]);
+    let lan = Lan::with_nodes(2);
+    lan.run(A, &format!("{ADD} --prefer"));
+    until(&lan.machines[A], &has_rank(224));
+    lan.until_proven();
+
+    lan.moves();
+    lan.device.run(COUNT_REFUSALS);
+    lan.run(A, "router-hosts cluster leave --yes");
+    lan.answers_from(B);
+    assert_eq!(lan.moves(), 1);
+    let refusals = lan.device.run("nft list table ip test");
+    assert!(refusals.contains("packets 0 "), "{refusals}");
+}
+
+#[test]
+fn leaving_asks_before_it_takes_the_lock_that_the_node_must_report() {
+    needs::programs(&["keepalived", "nft"]);
+    let lan = Lan::with_nodes(2);
+    lan.until_proven();
+    let locked =
+        "flock /etc/router-hosts/vip.toml timeout --foreground 30 router-hosts cluster leave";
+    let (shown, _) = lan.machines[A].type_keys(locked, "n\n");
+    assert!(shown.contains("Delete its data and keys"), "{shown}");
 }

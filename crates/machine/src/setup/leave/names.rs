@@ -3,6 +3,7 @@
 use crate::User;
 use crate::resolver::keep::{Keeper, SavedNames};
 use crate::system::files::published;
+use crate::system::hand_over::HandOver;
 use crate::system::node_client::client_of_node;
 use client::View;
 use client::client_files::{ClientFiles, set_aside, unusable};
@@ -105,12 +106,14 @@ pub(in crate::setup) fn export_note(path: &Path) -> String {
 
 /// Gives the resolver the names before the `removal`, which stops the node at once.
 ///
-/// If the node stays, the resolver must lose them again: they would hide later changes.
+/// If the node stays, the resolver must lose them again: they would hide later changes. Otherwise, the result keeps the
+/// virtual IPs on the other machines.
 pub(super) async fn hand_over_before(
     removal: impl AsyncFnOnce() -> Result<(), Failure>,
     names: &SavedNames,
     user: &impl User,
-) -> Result<(), Failure> {
+) -> Result<HandOver, Failure> {
+    let virtual_ips = HandOver::before_leaving();
     let interrupt = Interrupt::watch();
     let handover = names.hand_over().await.map_err(not_kept)?;
     let removed = if interrupt.has_come() {
@@ -121,7 +124,7 @@ pub(super) async fn hand_over_before(
     if removed.is_err() {
         handover.take_back(user).await;
     }
-    removed
+    removed.map(|()| virtual_ips)
 }
 
 /// Completes the hint of a resolver that has not got the names.
