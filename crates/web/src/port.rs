@@ -209,46 +209,54 @@ async fn handshake(app: &App, stream: Box<dyn Io>) -> io::Result<(Box<dyn Io>, b
 mod tests {
     use super::*;
 
-    /// Connects from `10.0.0.HOST`, without credentials. Returns whether that gets a place.
-    fn connect(open: &mut Vec<Open>, host: u8) -> bool {
-        let remote = SocketAddr::from(([10, 0, 0, host], 1));
-        let is_proxy = false;
-        let has_place = make_room(open, remote.ip(), is_proxy);
-        open.extend(has_place.then(|| Open {
-            remote,
-            authenticated: Authenticated::default(),
-            task: tokio::spawn(std::future::pending::<()>()).abort_handle(),
-        }));
-        has_place
+    #[derive(Default)]
+    struct Port {
+        open: Vec<Open>,
+        tasks: JoinSet<()>,
     }
 
-    fn has(open: &[Open], host: u8) -> bool {
-        open.iter()
-            .any(|it| it.remote.ip() == IpAddr::from([10, 0, 0, host]))
+    impl Port {
+        /// Connects from `10.0.0.HOST`, without credentials. Returns whether that gets a place.
+        fn connect(&mut self, host: u8) -> bool {
+            let remote = SocketAddr::from(([10, 0, 0, host], 1));
+            let is_proxy = false;
+            let has_place = make_room(&mut self.open, remote.ip(), is_proxy);
+            if has_place {
+                self.open.push(Open {
+                    remote,
+                    authenticated: Authenticated::default(),
+                    task: self.tasks.spawn(std::future::pending()),
+                });
+            }
+            has_place
+        }
+
+        fn has(&self, host: u8) -> bool {
+            let ip = IpAddr::from([10, 0, 0, host]);
+            self.open.iter().any(|it| it.remote.ip() == ip)
+        }
     }
 
     #[tokio::test]
     async fn a_full_port_closes_the_oldest_connection_without_credentials() {
-        let mut open = Vec::new();
-        connect(&mut open, 0);
-        open[0].authenticated.set();
-        assert!((1..=64).all(|host| connect(&mut open, host)));
-        assert_eq!(
-            [0, 1, 2, 64].map(|host| has(&open, host)),
-            [true, false, true, true]
-        );
+        let mut port = Port::default();
+        port.connect(0);
+        port.open[0].authenticated.set();
+        assert!((1..=64).all(|host| port.connect(host)));
+        let remaining = [0, 1, 2, 64].map(|host| port.has(host));
+        assert_eq!(remaining, [true, false, true, true]);
 
-        open.iter().for_each(|it| it.authenticated.set());
-        assert!(!connect(&mut open, 65));
-        assert_eq!(open.len(), CONNECTIONS_MAX);
+        port.open.iter().for_each(|it| it.authenticated.set());
+        assert!(!port.connect(65));
+        assert_eq!(port.open.len(), CONNECTIONS_MAX);
     }
 
     #[tokio::test]
     async fn one_address_displaces_no_other() {
-        let mut open = Vec::new();
-        connect(&mut open, 1);
-        assert!((0..100).all(|_| connect(&mut open, 2)));
-        assert!(has(&open, 1));
-        assert_eq!(open.len(), 1 + PER_ADDRESS_MAX);
+        let mut port = Port::default();
+        port.connect(1);
+        assert!((0..100).all(|_| port.connect(2)));
+        assert!(port.has(1));
+        assert_eq!(port.open.len(), 1 + PER_ADDRESS_MAX);
     }
 }
