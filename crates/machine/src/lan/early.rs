@@ -3,9 +3,9 @@
 use super::link::Link;
 use super::probe::{self, Heard};
 use super::{failed, is_permitted, link_of_node};
-use crate::resolver::listeners;
 use crate::system::own_node::load;
 use client::command::in_one_thread;
+use publish::container::process::Process;
 use reports::failure::Failure;
 use std::io;
 use std::path::Path;
@@ -29,7 +29,7 @@ impl EarlyProbe {
     /// Sends nothing unless that node has a connected resolver. A machine that serves DHCP sends nothing either: the
     /// further steps may restart that server, which would then miss the questions.
     pub(crate) fn begin(config: &Path, interface: Option<&str>) -> Self {
-        if !is_permitted() || DHCP_SERVER_PORTS.into_iter().any(listeners::has_udp_port) {
+        if !is_permitted() || serves_dhcp() {
             return Self::default();
         }
         match Running::start(config, interface) {
@@ -87,8 +87,18 @@ impl Running {
     }
 }
 
-/// Those of DHCP and DHCPv6.
-const DHCP_SERVER_PORTS: [u16; 2] = [67, 547];
+/// Whether a program on this machine has the port of a DHCP server.
+fn serves_dhcp() -> bool {
+    let process = Process::own();
+    let table = process.text("net/udp") + &process.text("net/udp6");
+    table
+        .lines()
+        .filter_map(|line| line.split_whitespace().nth(1)?.split_once(':'))
+        .any(|(_, port)| DHCP_SERVER_PORTS.contains(&port))
+}
+
+/// The ports 67 of DHCP and 547 of DHCPv6, as /proc/net prints them.
+const DHCP_SERVER_PORTS: [&str; 2] = ["0043", "0223"];
 
 /// During a longer pause, as at a question, the user may have changed the settings of the router.
 const AGE_MAX: Duration = Duration::from_mins(1);

@@ -28,14 +28,6 @@ pub(crate) fn of(process: Process) -> Vec<Listener> {
     listening.into_iter().map(listener).collect()
 }
 
-/// Whether a server in the network namespace of this process has the UDP `port`.
-pub(crate) fn has_udp_port(port: u16) -> bool {
-    let process = Process::own();
-    let table = process.text("net/udp") + &process.text("net/udp6");
-    let servers = sockets(&table, UDP_UNCONNECTED);
-    servers.iter().any(|(address, _)| address.port() == port)
-}
-
 /// The local address and the inode of each socket in this state, from a table in /proc/net.
 fn sockets(table: &str, wanted_state: &str) -> Vec<(SocketAddr, String)> {
     let mut found = Vec::new();
