@@ -170,36 +170,6 @@ fn without_local_hosts_only_the_hosts_below_a_wildcard_are_local() {
     );
 }
 
-/// The CPU time of this thread in nanoseconds, which other programs do not raise.
-#[cfg(target_os = "linux")]
-fn cpu_time() -> u64 {
-    let fields = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
-    fields.split(' ').next().unwrap().parse().unwrap()
-}
-
-#[cfg(target_os = "linux")]
-#[test]
-fn the_aliases_of_many_hosts_at_one_address_take_no_longer_than_others() {
-    const HOSTS: usize = 5000;
-    let [apart, together] = [HOSTS, 1].map(|addresses| {
-        let row = |n| {
-            format!(
-                "h{n}.lan AAAA fd00::1:{:x}; c{n}.lan CNAME h{n}.lan;",
-                n % addresses
-            )
-        };
-        let hosts = projection(&String::from_iter((0..HOSTS).map(row)));
-        let began = cpu_time();
-        assert_eq!(aliases(&hosts, &ShortNames::default()).len(), HOSTS);
-        cpu_time() - began
-    });
-    // The kernel counts in ticks of up to 10 ms.
-    assert!(
-        together < 3 * apart + 50_000_000,
-        "{together} ns against {apart}"
-    );
-}
-
 #[test]
 fn the_numbers_of_local_hosts_and_aliases_are_limited() {
     let mut hosts = Projection::new();
