@@ -1,7 +1,7 @@
 // Each form meets a change by somebody else, a lost answer, and a node that returns after the retries have ended.
 
 import assert from 'node:assert/strict';
-import { act, button, field, isNightly, open, prepareMocks, scenario, screenshot, sees, signIn } from './browser.js';
+import { act, button, field, isNightly, open, prepareMocks, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { addHost, api, cli, healing, hostsNamed, members, until, writeLeases } from './cluster.js';
 
 /** The object of one form in one round: a name, and three addresses that nothing else has. */
@@ -147,7 +147,7 @@ scenario('each form finds out that a save without an answer was made', async ({ 
   await cleanUp();
 });
 
-scenario('after the return of its node, each form says that its save was not made, and can be saved', async ({ page, allow }) => {
+slowScenario('after the return of its node, each form says that its save was not made, and can be saved', async ({ page, allow }) => {
   allow(EXPECTED_ERRORS);
   const { followers: [own] } = await members();
   await signIn(page, 'names', own.name);

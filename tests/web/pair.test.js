@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { act, button, field, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, typeNewName } from './browser.js';
+import { act, button, field, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, slowScenario, typeNewName } from './browser.js';
 import { until } from './cluster.js';
 import { withMachines } from './home-nodes.js';
 import { inspect } from './inspect.js';
@@ -114,7 +114,7 @@ scenario('in a pair, a refused change asks once, and the other machine catches u
   await page.close();
 }));
 
-scenario('in a pair, the banner continues without a dead machine, which is then replaced', ({ page, allow }) => withMachines(async (attic, cellar, shed) => {
+slowScenario('in a pair, the banner continues without a dead machine, which is then replaced', ({ page, allow }) => withMachines(async (attic, cellar, shed) => {
   allow(/status of 503/);
   for (const machine of [attic, cellar, shed]) machine.settings = CHECKS;
   await formPair(page, attic, cellar);
