@@ -341,10 +341,7 @@ fn no_server_gives_an_address_that_another_one_has_leased() {
     let ends_lease = taken.split('`').nth(1).unwrap();
     attic.run(&ends_lease.replace(" start ", " restart "));
     until_states(&attic, "plug.lan", json!(["written", "written"]));
-    wait_for("hall gives the address", || {
-        let got = lan.asks("hall", 3);
-        (got == pool).then_some(()).ok_or(got.to_string())
-    });
+    assert_eq!(lan.asks("hall", 3), pool);
 
     // dnsmasq has named the lease after the host.
     assert_eq!(lan.gets("attic", 1), Some(20));
