@@ -130,8 +130,26 @@ impl DhcpServer {
 
     /// Whether it has left out the reservation of `host` for an entry of its own.
     pub fn overrides(&self, host: &Host) -> bool {
-        let mut macs = self.file.iter().flat_map(|it| it.overridden.chunks(6));
-        macs.any(|it| host.mac.is_some_and(|mac| it == mac.octets()))
+        let mut files = self.file.iter();
+        files.any(|file| has_mac_of(&file.overridden, host))
+    }
+
+    /// Whether it has left out the reservation of `host` for the lease of another device, which may have ended since.
+    pub fn holds_back(&self, host: &Host) -> bool {
+        let mut files = self.file.iter();
+        files.any(|file| has_mac_of(&file.held_back, host))
+    }
+
+    /// The state of a reservation that its last report lacks, as a word and for people.
+    pub fn unreported(&self) -> (ReservationState, String) {
+        if self.answers {
+            (ReservationState::Pending, "not written yet".into())
+        } else {
+            (
+                ReservationState::Unknown,
+                "unknown: it does not answer".into(),
+            )
+        }
     }
 
     /// Whether it answers, and has yet to report the file with this version of `host`.
@@ -157,13 +175,7 @@ impl DhcpServer {
                 ReservationState::Failed,
                 format!("the file cannot be written: {}", file.problem),
             ),
-            Some(_) if self.is_pending(host) => {
-                (ReservationState::Pending, "not written yet".into())
-            }
-            Some(file) if file.revision < host.version.get() => (
-                ReservationState::Unknown,
-                "unknown: it does not answer".into(),
-            ),
+            Some(file) if file.revision < host.version.get() => self.unreported(),
             Some(file) if file.needs_restart => (
                 ReservationState::NeedsRestart,
                 "unknown: dnsmasq has not read its changed settings; restart it".into(),
@@ -171,4 +183,10 @@ impl DhcpServer {
             Some(_) => return None,
         })
     }
+}
+
+/// `macs` has six bytes for each.
+fn has_mac_of(macs: &[u8], host: &Host) -> bool {
+    host.mac
+        .is_some_and(|own| macs.chunks(6).any(|mac| mac == own.octets()))
 }

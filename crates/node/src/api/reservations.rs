@@ -178,6 +178,7 @@ impl AtServer<'_> {
                 ReservationState::HeldBack,
                 "held back while another device has the address".into(),
             ),
+            (_, Outcome::Written) if self.report.holds_back(host) => self.report.unreported(),
             (_, Outcome::Written) => (ReservationState::Written, "written".into()),
         };
         ReservationServer {

@@ -147,6 +147,9 @@ impl<'a> Server<'a> {
                 all.text += &format!("{mac},{address}\n");
                 all.addresses.push(address);
             }
+            if matches!(outcome, Outcome::HeldBack(_)) {
+                all.held_back.extend(mac.octets());
+            }
             let taken = |it: &Grant| {
                 let (fact, remedy) = (it.taken_from(name, false), self.remedy(it));
                 (format!("{name} lacks its reserved address: {fact}"), remedy)
@@ -208,6 +211,8 @@ pub struct Reservations {
     pub differences: Vec<String>,
     /// The first of these devices that have leased the address in the server's own entry.
     pub moved: Vec<Lag>,
+    /// The MACs that the file lacks because another device has leased their address, six bytes each.
+    pub held_back: Vec<u8>,
     /// The first reserved address that another device has, and the remedy.
     pub taken: Option<(String, String)>,
     /// The first devices that have another address from this server than their reserved one.

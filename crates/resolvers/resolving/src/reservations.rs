@@ -183,6 +183,7 @@ pub(crate) fn report(server: &Server<'_>, all: Reservations, applied: &Applied) 
     });
     ReservationFile {
         overridden: all.overridden.into(),
+        held_back: all.held_back.into(),
         differences: all.differences,
         settings: settings.unwrap_or_default(),
         needed: all.needed,

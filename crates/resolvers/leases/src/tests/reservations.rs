@@ -200,6 +200,8 @@ fn an_address_of_another_device_is_held_back_until_its_lease_ends() {
         assert!(fact.contains(&words), "{fact}");
         assert!(remedy.contains("sed -i '/ 10.0.0.20 /d' /a/b;"), "{remedy}");
         assert_eq!(at(&house, CELLAR, "").2.taken, None);
+        assert_eq!(at(&house, CELLAR, "").2.held_back, [2, 0, 0, 0, 0, 1]);
+        assert_eq!(at(&house, ATTIC, "").2.held_back, [0; 0]);
 
         // A server that has lost its file would give the address, too.
         house.start(ATTIC, "");
