@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hosts::{HostFields, Hostname};
 use hosts_formats::{hosts_file, plain_text};
 use importers::limits::LEFT_OUT_MAX;
-use importers::{Content, Migrated, Needed, Options, Program, Take};
+use importers::{Content, LineCheck, Migrated, Needed, Options, Program, Take};
 
 use crate::round_trip::check_error;
 
@@ -16,6 +16,10 @@ pub fn run(bytes: &[u8]) {
         text: String::from_utf8_lossy(bytes).into_owned(),
     };
     assert!(!dns_compare::Questions::of(&[source]).is_empty());
+
+    // No input of the fuzzer is long enough to be refused, wherever its pieces end.
+    let mut lines = LineCheck::default();
+    assert!(bytes.chunks(7).all(|piece| lines.add(piece).is_ok()));
 
     super::entries::run(bytes);
     super::pihole_lists::run(bytes);
