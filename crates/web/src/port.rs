@@ -233,7 +233,7 @@ mod tests {
 
         fn has(&self, host: u8) -> bool {
             let ip = IpAddr::from([10, 0, 0, host]);
-            self.open.iter().any(|it| it.remote.ip() == ip)
+            self.open.iter().any(|open| open.remote.ip() == ip)
         }
     }
 
@@ -246,7 +246,7 @@ mod tests {
         let remaining = [0, 1, 2, 64].map(|host| port.has(host));
         assert_eq!(remaining, [true, false, true, true]);
 
-        port.open.iter().for_each(|it| it.authenticated.set());
+        port.open.iter().for_each(|open| open.authenticated.set());
         assert!(!port.connect(65));
         assert_eq!(port.open.len(), CONNECTIONS_MAX);
     }

@@ -86,7 +86,7 @@ impl Client {
         let Answer { value, revision } = self.search_hosts(&query, View::default()).await?;
         let found = value.into_iter().find(|host| lease.is_kept_by(host));
         let found = found.map(|value| Answer { value, revision });
-        let mac = lease.mac_for(found.as_ref().map(|it| &it.value));
+        let mac = lease.mac_for(found.as_ref().map(|answer| &answer.value));
         let wanted = mac.clone().unwrap_or_default();
         let (outcome, mut kept) = self.keep(&lease, found.as_ref(), wanted, request).await?;
         let left_out = mac

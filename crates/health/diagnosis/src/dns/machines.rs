@@ -116,7 +116,7 @@ pub(super) fn lans<'a, 'b>(
             .any(|it| it.is_here)
     };
     let hears_another_site = |lan: &Vec<&Machine<'_>>| {
-        let is_complete = lan.iter().all(|it| it.node.reachable);
+        let is_complete = lan.iter().all(|machine| machine.node.reachable);
         is_complete && !has_holder(lan) && lan.iter().filter_map(|it| it.report(address)).any(waits)
     };
     let (hearing, mut others): (Vec<_>, Vec<_>) =

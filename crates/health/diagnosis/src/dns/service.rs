@@ -62,7 +62,10 @@ impl<'a> Service<'a> {
             lan.iter()
                 .map(|it| Member::at_address(it, address, lan, nodes)),
         );
-        let unreported = lan.iter().copied().find(|it| it.report(address).is_none());
+        let unreported = lan
+            .iter()
+            .copied()
+            .find(|machine| machine.report(address).is_none());
         let holder = members.iter().find(|it| it.holds());
         let site = holder.or(members.first()).and_then(|it| it.machine.site);
         let answers_at_site = |machine: &Machine<'_>| {
