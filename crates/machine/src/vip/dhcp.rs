@@ -37,7 +37,9 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
             .or_else(|_| router.address.parse().map(|it: SocketAddr| it.ip()));
         matches!(ip, Ok(std::net::IpAddr::V4(ip)) if interfaces.lan_of(ip).is_some_and(|(name, _)| name == vip.interface))
     };
-    let router = routers.iter().filter(|it| it.copy.is_some()).find(is_near);
+    let copies = routers.iter().filter(|router| router.copy.is_some());
+    let copies = Vec::from_iter(copies.filter(is_near));
+    let router = dhcp_router(&copies);
     let server = resolver.filter(|it| it.settings.has_dhcp());
     let has_odhcpd = Path::new("/etc/init.d/odhcpd").exists();
     let of_uci =
@@ -63,10 +65,7 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
             )
         }
         (None, _, Some(router)) if RouterKind::parse(&router.kind) == Some(RouterKind::OpenWrt) => {
-            let place = format!(
-                "on the router {}, if its network is `lan` and it serves DHCP",
-                router.name
-            );
+            let place = format!("on the router {}, if its network is `lan`", router.name);
             (place, of_other_openwrt(vip))
         }
         (None, _, None) if is_openwrt() => (OTHER_OPENWRT.to_owned(), of_other_openwrt(vip)),
@@ -89,7 +88,9 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
         place: is_known.then_some(place),
         setting,
         commands,
-        copy: router.map(|it| it.name.clone()),
+        copy: router
+            .or(copies.first().copied())
+            .map(|router| router.name.clone()),
     }
 }
 
@@ -162,6 +163,14 @@ pub(super) fn has_static_peer(vip: &Vip, own: Ipv4Addr, status: &Status) -> bool
     reports.any(|report| {
         let is_own = report.own_addresses.contains(&own.to_string());
         report.address == vip.address.to_string() && !is_own && !report.depends_on_dhcp
+    })
+}
+
+/// The first of these routers that is known to serve DHCP.
+fn dhcp_router<'r>(routers: &[&'r RouterState]) -> Option<&'r RouterState> {
+    routers.iter().copied().find(|router| {
+        let copy = router.copy.as_ref();
+        copy.is_some_and(|copy| copy.dhcp_dns_servers.is_some())
     })
 }
 
@@ -257,6 +266,29 @@ mod tests {
         let vip = vip::parse(&text).unwrap().remove(0);
         let (setting, commands) = of_openwrt(&vip, NETWORK, DHCP, interface != "br-full")?;
         Some(format!("{setting}; {}", commands.join("; ")))
+    }
+
+    #[test]
+    fn only_a_router_that_serves_dhcp_is_named() {
+        use proto::cluster::{DhcpOptions, Router, RouterCopy, RouterReport};
+        let router = |name: &str, dhcp_options| {
+            RouterState::from(Router {
+                name: name.into(),
+                kind: "openwrt".into(),
+                report: Some(RouterReport {
+                    copy: Some(RouterCopy {
+                        dhcp_options,
+                        ..RouterCopy::default()
+                    }),
+                    ..RouterReport::default()
+                }),
+                ..Router::default()
+            })
+        };
+        let shed = router("shed", None);
+        let hall = router("hall", Some(DhcpOptions::default()));
+        assert_eq!(dhcp_router(&[&shed]), None);
+        assert_eq!(dhcp_router(&[&shed, &hall]), Some(&hall));
     }
 
     #[test]
