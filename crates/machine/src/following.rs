@@ -396,7 +396,7 @@ impl Source {
                 () = sleep(PAUSE) => {}
                 () = interrupt.comes() => {
                     let message = "interrupted; following is switched on";
-                    return Err(Failure::of(reasons::INTERRUPTED, message));
+                    return Err(Failure::of(reasons::INTERRUPTED, message).hint(self.goes_on()));
                 }
             }
         }
@@ -418,10 +418,14 @@ impl Source {
             None => format!("no node has read {} within {CURRENT_TIME:?}", self.place()),
         };
         let message = format!("following is switched on, but waits: {cause}");
-        Failure::of(reasons::RESOLVER_SETUP, message).hint(format!(
+        Failure::of(reasons::RESOLVER_SETUP, message).hint(self.goes_on())
+    }
+
+    fn goes_on(&self) -> String {
+        format!(
             "the node goes on by itself, as `router-hosts status` shows; to end that, run `{} --off`",
             self.command()
-        ))
+        )
     }
 
     fn faults(&self, followed: &FollowedResolver) -> Vec<String> {
