@@ -193,7 +193,13 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
     routers[2].run("kill -CONT $(pidof dropbear)");
     first.until("! pgrep -x ssh");
 
-    // A shutdown saves the newest hosts.
+    // So that a backup or a firmware upgrade has the newest hosts, they are saved before sysupgrade lists its files.
+    routers[0].run(&format!(
+        "! grep tv.lan {HOME}/hosts && cp {HOME}/hosts /tmp/older &&
+         list() {{ grep tv.lan {HOME}/hosts; }} && sysupgrade_init_conffiles=list && . /lib/upgrade/*.sh &&
+         for hook in $sysupgrade_init_conffiles; do $hook || exit; done && mv /tmp/older {HOME}/hosts"
+    ));
+    // A shutdown saves them, too.
     routers[0].reboot();
     assert_eq!(dig(&first, 2, "nas.lan tv.lan"), "192.168.1.8 192.168.1.9");
     // Without one, they are saved after 2 minutes without a change. A firmware upgrade keeps what they need.

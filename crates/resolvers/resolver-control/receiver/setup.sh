@@ -7,7 +7,7 @@ export PATH="$PATH:/usr/sbin:/sbin" LC_ALL=C
 umask 022
 name=router-hosts-copy
 home=/etc/$name run=/var/run/$name start=/etc/init.d/$name kept=/lib/upgrade/keep.d/$name
-boot_link=/etc/rc.d/S18$name shutdown_link=/etc/rc.d/K89$name
+boot_link=/etc/rc.d/S18$name shutdown_link=/etc/rc.d/K89$name upgrade_hook=/lib/upgrade/$name.sh
 reserved=$home/reservations servers=$home/servers section='dhcp.@dnsmasq[0]'
 # Our line in authorized_keys, and that in the settings of dnsmasq.
 ours="[ /]$name\$"
@@ -296,12 +296,18 @@ write_start_script() {
         ln -sf ../init.d/$name $boot_link && ln -sf ../init.d/$name $shutdown_link
 }
 
+# sysupgrade packs the files before any shutdown. It calls these functions in order, and its standard output may be the archive.
+write_upgrade_hook() {
+    printf '%s\n' "router_hosts_copy_save() { [ \"\$CONF_BACKUP_LIST\" = 1 ] || $home/receiver shutdown >&2 || true; }" \
+        "sysupgrade_init_conffiles=\"router_hosts_copy_save \$sysupgrade_init_conffiles\"" | put $upgrade_hook
+}
+
 # keep_in_upgrades [PATH...]: lists these and our other files for a firmware upgrade.
 keep_in_upgrades() { printf '%s\n' $home/ "$@" "$keys" $kept | put $kept; }
 
 write_openwrt_files() {
     case $kind in
-    openwrt) write_start_script && keep_in_upgrades $start $boot_link $shutdown_link ;;
+    openwrt) write_start_script && write_upgrade_hook && keep_in_upgrades $start $boot_link $shutdown_link $upgrade_hook ;;
     access-point) keep_in_upgrades && { [ -e /etc/config/dhcp ] || { mkdir -p /etc/config && : >/etc/config/dhcp; }; } ;;
     esac
 }
@@ -450,7 +456,7 @@ remove() {
     [ ! -d $run ] || mkdir -p $run/restarting
     until_receiver_rests
     # First, for room on a full flash.
-    rm -f $home/hosts $home/records $home/receiver $start $boot_link $shutdown_link $kept
+    rm -f $home/hosts $home/records $home/receiver $start $boot_link $shutdown_link $upgrade_hook $kept
     ! grep -qs "$ours" "$keys" || remove_line "$keys" || return
     remove_settings || return
     [ ! -s "$records" ] || must_restart=1 had_records=1
