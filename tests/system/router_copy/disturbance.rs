@@ -185,9 +185,9 @@ fn a_look_at_a_router_at_rest_starts_two_processes() {
 fn a_router_is_added_before_the_first_host_and_cleaned_by_the_last_node() {
     let switch = Switch::boot();
     let (node, router) = (machine(&switch, 11), Router::boot(&switch, 2));
-    router.run(
-        "echo dhcp-range=192.168.1.100,192.168.1.150 >/etc/ranges && /etc/init.d/dnsmasq restart",
-    );
+    router.run(&format!(
+        "echo {RANGE} >/etc/ranges; /etc/init.d/dnsmasq restart"
+    ));
     let before = router.files();
     node.run(
         "router-hosts cluster init --name attic --address 192.168.1.11 --connect --entries leave",
