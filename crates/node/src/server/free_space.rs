@@ -6,6 +6,7 @@ use node_config::Environment;
 use node_config::config::Config;
 use proto::cluster::LowSpace;
 use publish::root;
+use publish::tick;
 use raft_store::StoreStats;
 use raft_store::blocking::run_blocking;
 use rustix::fs::{StatVfsMountFlags, statvfs};
@@ -33,7 +34,7 @@ pub(super) fn spawn(
     tasks.try_until_stop("free-space", async move {
         loop {
             report.send_replace(run_blocking(work, look.clone()).await?);
-            tokio::time::sleep(INTERVAL).await;
+            tick(work, INTERVAL).await;
         }
     });
 }

@@ -11,12 +11,13 @@ use node_config::Environment;
 use probes::own_changes::{OwnChanges, while_leading};
 use proto::cluster::NodeStatus;
 use proto::convert::reported_machine;
+use publish::tick;
 use std::collections::BTreeMap;
 use std::mem;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// How long a change is due before it is made: a setup takes several steps, and a new leader applies its log first.
 const SETTLE_TIME: Duration = Duration::from_secs(10);
@@ -44,7 +45,7 @@ pub(super) fn spawn(
 async fn follow(handles: &Handles, status: &StatusCollector, changes: &OwnChanges) {
     let mut waiting: Vec<(SettingChange, Instant)> = Vec::new();
     loop {
-        sleep(INTERVAL).await;
+        tick(handles.work, INTERVAL).await;
         let before = mem::take(&mut waiting);
         let nodes = status.polled();
         status.note_domain_rules(&nodes, &addresses_of(&nodes));

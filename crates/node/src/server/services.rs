@@ -19,7 +19,7 @@ use std::time::Duration;
 use std::{env, fs, io};
 use tokio::process::Command;
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// Spawns the task, if this node is that of the system.
 pub(super) fn spawn(
@@ -78,7 +78,7 @@ pub(super) fn spawn(
             let absence = root::service().and_then(root::Client::absent_for);
             services.lacks_root_service = absence.is_some_and(|time| time >= ROOT_RESTART_TIME);
             report.send_replace(Some(services));
-            _ = timeout(INTERVAL, root.next()).await;
+            _ = timeout_at(publish::next_tick(work, INTERVAL), root.next()).await;
         }
     });
 }

@@ -7,6 +7,7 @@ use cluster::tasks::Tasks;
 use findings::NodeFault;
 use node_config::config::Config;
 use node_config::data_dir::MEMBER;
+use publish::tick;
 use raft_store::StoreStats;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
@@ -47,7 +48,7 @@ pub(super) fn spawn(
     tasks.try_until_stop("start-files", async move {
         let mut before = None;
         loop {
-            tokio::time::sleep(CHECK_INTERVAL).await;
+            tick(work, CHECK_INTERVAL).await;
             let found;
             (found, check) = run_blocking(work, move || (check(), check)).await?;
             // One look may fall between two steps of a renewal or a purge.

@@ -9,6 +9,7 @@ use node_config::config::Config;
 use node_config::data_dir::REVOKED;
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use proto::concurrent::join_all;
+use publish::tick;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
 use std::collections::BTreeMap;
@@ -137,7 +138,7 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
             Err(error) => tracing::warn!(%error, "cannot look at the virtual IPs"),
         }
         let queries = join_all(witnesses.values_mut().map(Witness::ask));
-        tokio::join!(sleep(INTERVAL), queries);
+        tokio::join!(tick(work, INTERVAL), queries);
     }
 }
 

@@ -114,7 +114,7 @@ pub async fn run(
                 schedule.costly(result.as_ref().is_err_and(ReplaceError::is_costly));
                 schedule.ended(unnumbered, began, result.is_ok());
                 due = match &result {
-                    Ok(_) => Some(Instant::now() + FILE_CHECK),
+                    Ok(_) => Some(crate::next_tick(file.work, FILE_CHECK)),
                     Err(_) => schedule.next(unnumbered),
                 };
                 report(&state, &file.path, &result);

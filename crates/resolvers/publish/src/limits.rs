@@ -89,8 +89,11 @@ pub(crate) const RESERVATIONS_WAIT: Duration = Duration::from_millis(500);
 /// How long a write waits for the flush of the commit index: a hung disk of the log must not hold back the hosts file.
 pub(crate) const COMMIT_FLUSH_WAIT: Duration = Duration::from_secs(1);
 
-/// How often the metadata of the settings of dnsmasq and of the servers file are checked.
+/// How often the metadata of the servers file are checked, and those of the settings of dnsmasq without inotify.
 pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
+
+/// From a change of these settings to their reading. They include the arguments of dnsmasq, whose restart takes 0.2 s.
+pub(crate) const SETTINGS_PAUSE: Duration = Duration::from_millis(300);
 
 /// How long the hooks wait for a test of the DNS port. It takes 50 ms, or 1 s more directly after another change.
 pub(crate) const PORT_TEST_WAIT: Duration = Duration::from_secs(2);

@@ -95,7 +95,7 @@ impl Output {
             cluster: Some(options.cluster.as_u128()),
         };
         let servers = match options.servers_file.take() {
-            Some(file) => Some(Writer::new(file).await),
+            Some(file) => Some(Writer::new(file, options.work).await),
             None => None,
         };
         let offset = options.own.borrow().as_ref().map_or(0, |own| own.offset);
@@ -272,7 +272,7 @@ impl Output {
 
     /// Checks whether another process has changed the file; if so, a new write is due.
     pub(super) async fn check(&mut self) -> Result<(), PublishError> {
-        self.next_check = Instant::now() + self.options.check_every;
+        self.next_check = crate::next_tick(self.options.work, self.options.check_every);
         if let Some(old) = self.undone.take_if(|edit| edit.is_old()) {
             let warning = old.warning(&self.options.path);
             self.published

@@ -30,9 +30,10 @@ use tokio::task::JoinError;
 use tokio::time::sleep;
 
 use crate::container::Delivery;
+use crate::file_watch::{FileWatch, Writers};
 use crate::hooks::reload::{self, DNSMASQ};
 use crate::limits::{
-    SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
+    SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX, SETTINGS_PAUSE,
 };
 use crate::readable::{self, Status};
 use crate::root::{self, Request, Returns};
@@ -87,6 +88,9 @@ pub const DEBIAN_DEFAULTS: &str = "/etc/default/dnsmasq";
 /// The beginning of the line with these arguments.
 pub const DEBIAN_OPTIONS: &str = "DNSMASQ_OPTS=";
 
+/// The directory in which the services of Debian and OpenWrt keep the process id of each dnsmasq.
+pub const PID_DIRECTORY: &str = "/var/run/dnsmasq";
+
 /// The directory in which OpenWrt generates a file `dnsmasq.conf.NAME` for each instance.
 const OPENWRT: &str = "/var/etc";
 
@@ -102,14 +106,24 @@ impl Search {
     ) -> Result<(), JoinError> {
         let mut marks = Marks::new();
         let mut root = Returns::from_now();
+        let mut watch = FileWatch::new(work, Writers::Close, SETTINGS_CHECK);
         loop {
             let (search, found) = (self.clone(), found.clone());
-            marks = run_blocking(work, move || search.update(marks, &found)).await?;
+            let look = move || {
+                let marks = search.update(marks, &found);
+                watch.set_paths(marks.iter().map(|(path, _)| path.clone()).collect());
+                (marks, watch)
+            };
+            (marks, watch) = run_blocking(work, look).await?;
             tokio::select! {
                 biased;
                 () = root.next() => marks.clear(),
-                () = sleep(SETTINGS_CHECK) => {}
+                () = watch.changed() => {}
             }
+            if watch.has_event() {
+                sleep(SETTINGS_PAUSE).await;
+            }
+            watch.settle().await;
         }
     }
 
@@ -291,7 +305,7 @@ pub fn start_time(settings: &Settings) -> Option<SystemTime> {
 /// The files in which a dnsmasq or Pi-hole with these settings may have its process id.
 pub fn pid_files(settings: &Settings) -> impl Iterator<Item = PathBuf> {
     let named = settings.paths_of(PathOption::PidFile).map(PathBuf::from);
-    let mut of_service = readable::list(Path::new("/var/run/dnsmasq")).unwrap_or_default();
+    let mut of_service = readable::list(Path::new(PID_DIRECTORY)).unwrap_or_default();
     of_service.retain(|file| file.extension().is_some_and(|extension| extension == "pid"));
     let usual = ["/var/run/dnsmasq.pid", "/run/pihole-FTL.pid"].map(PathBuf::from);
     named.chain(of_service).chain(usual)

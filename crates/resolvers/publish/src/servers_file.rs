@@ -27,7 +27,7 @@ use super::resolver_settings::{ResolverSettings, short_names};
 use super::{FileMark, Files, Overwrite, current_file};
 use crate::limits::{PORT_TEST_WAIT, PORT_WAIT, SETTINGS_CHECK, SETTINGS_WAIT};
 use crate::outputs::{FileKind, check};
-use crate::root;
+use crate::{Work, next_tick, root};
 
 /// Where the file is, and what its lines depend on besides the hosts.
 #[derive(Clone, Debug)]
@@ -86,6 +86,7 @@ pub(super) struct Writer {
     file: ServersFile,
     /// The metadata after the last update.
     mark: Option<FileMark>,
+    work: Work,
     next_check: Instant,
     /// Why the last update failed, as a line for the status.
     pub(super) error: Option<String>,
@@ -102,7 +103,7 @@ pub(super) enum Cause {
 
 impl Writer {
     /// Waits for the first reading of the settings: the lines of the last process must not go for a moment.
-    pub(super) async fn new(mut file: ServersFile) -> Self {
+    pub(super) async fn new(mut file: ServersFile, work: Work) -> Self {
         // Without them, the file gets the missing lines later.
         let _unread = timeout(SETTINGS_WAIT, file.settings.changed()).await;
         // The root service may have kept the port open since the last process.
@@ -112,6 +113,7 @@ impl Writer {
         }
         Self {
             file,
+            work,
             mark: None,
             next_check: Instant::now() + SETTINGS_CHECK,
             error: None,
@@ -128,7 +130,7 @@ impl Writer {
             Ok(()) = self.file.leases.changed() => Cause::Input,
             Some(()) = async { self.file.port_test.as_mut()?.until_passed().await } => Cause::Input,
             () = sleep_until(self.next_check) => {
-                self.next_check = Instant::now() + SETTINGS_CHECK;
+                self.next_check = next_tick(self.work, SETTINGS_CHECK);
                 Cause::Check
             }
         }

@@ -10,6 +10,7 @@ use proto::cluster::{NodeLease, ReservationFile, ReservationLag};
 use publish::resolver_settings::{
     ResolverSettings, dhcp_text, needs_restart, only_for_dhcp, reads_reservations,
 };
+use publish::tick;
 use publish::{Files, Published, Work, reservation_file};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
@@ -107,7 +108,7 @@ impl ReservationWriter {
                 Ok(()) = self.settings.changed() => {}
                 Ok(()) = self.leases.changed() => {}
                 Ok(()) = self.entries.changed() => {}
-                () = sleep(INTERVAL) => {}
+                () = tick(self.work, INTERVAL) => {}
             }
         }
     }

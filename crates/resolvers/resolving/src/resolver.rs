@@ -60,6 +60,7 @@ use proto::concurrent::join_all;
 use publish::Written;
 use publish::hooks::{Event, HookReport, HookResult};
 use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
+use publish::tick;
 use raft_store::blocking::run_blocking;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
@@ -68,7 +69,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinError;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
 /// The pauses before the attempts of a round. The hooks run in the first one. The longest one is the time until a
 /// repaired resolver is noticed.
@@ -230,7 +231,7 @@ impl ResolverCheck {
         let address = self.state.borrow().address;
         let network = &*self.comparer.network;
         loop {
-            sleep(LIVENESS).await;
+            tick(self.comparer.work, LIVENESS).await;
             // A router without power rejects nothing.
             let is_stopped = if self.comparer.router.is_some() {
                 self.comparer

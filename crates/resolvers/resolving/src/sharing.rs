@@ -36,6 +36,7 @@ use node_config::config::{SharedList, SharedRewrites};
 use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
 use proto::cluster::SharedList as Report;
 use publish::Published;
+use publish::file_watch::{FileWatch, Writers};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Disk;
 use tokio::sync::watch;
@@ -95,6 +96,10 @@ impl Sharing {
     /// The task for Pi-hole's Local DNS Records.
     pub async fn share_pihole(self, table: SharedList, outputs: Outputs) -> PartResult {
         let cluster = self.handles.cluster.to_string();
+        let work = self.handles.work;
+        let paths = pihole_files::paths(&table.pihole);
+        let mut watch = FileWatch::new(work, Writers::Close, FILE_POLL);
+        let mut active_at = Instant::now();
         let list = PiholeList::new(table.pihole, cluster.clone());
         let store = Store::new(
             Arc::clone(&self.disk),
@@ -110,11 +115,33 @@ impl Sharing {
             let rows = rounds.step(Keeper::loaded_rows).await?;
             outputs.loaded_rows.send_replace(rows);
             let revision = Revision::new(report.revision);
+            let is_news = outputs.report.borrow().as_ref() != Some(&report);
+            if is_news || !report.is_current || !report.faults.is_empty() {
+                active_at = Instant::now();
+            }
             outputs.report.send_replace(Some(report));
             if !rounds.step(|keeper| keeper.is_loading()).await? {
                 outputs.handled.send_replace(revision);
             }
-            rounds.rest(FILE_POLL).await;
+
+            let paths = paths.clone();
+            let set_paths = move || {
+                watch.set_paths(paths);
+                watch
+            };
+            watch = run_blocking(work, set_paths).await?;
+            let is_idle =
+                active_at.elapsed() >= PIHOLE_ACTIVE_TIME && watch.is_quiet_for(PIHOLE_ACTIVE_TIME);
+            if is_idle {
+                tokio::select! {
+                    biased;
+                    () = rounds.until_other_answers() => active_at = Instant::now(),
+                    () = watch.changed() => {}
+                }
+            } else {
+                rounds.rest(FILE_POLL).await;
+            }
+            watch.settle().await;
         }
     }
 
@@ -243,6 +270,9 @@ pub(crate) fn generated_file(report: Option<&Report>) -> Option<&'static str> {
     let is_stopped = list_faults(report?).iter().any(ListFault::stops_sharing);
     (!is_stopped).then_some(pihole_list::GENERATED)
 }
+
+/// How long a Pi-hole's files are polled after a change: longer than each wait of the keeper for Pi-hole or the follower.
+pub(crate) const PIHOLE_ACTIVE_TIME: Duration = Duration::from_secs(12);
 
 /// The pause between two looks at the list. A sync that removes a new row before the next look loses it.
 const FILE_POLL: Duration = Duration::from_millis(200);

@@ -10,6 +10,8 @@ mod backoff;
 mod block;
 mod disk;
 mod failures;
+#[cfg(target_os = "linux")]
+mod file_watch;
 mod own_entries;
 mod readers;
 mod records;

@@ -14,7 +14,7 @@ use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
 use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
-    self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,
+    self, PID_DIRECTORY, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, pid_files, start_time,
 };
 use publish::{FileMark, readable};
 
@@ -71,6 +71,17 @@ impl DnsmasqFiles {
         let source = markers.read(|| self.read_files(settings));
         self.markers = Some(markers);
         source
+    }
+
+    /// The paths whose change can make [`Self::read`] return a source.
+    pub(super) fn watched(&self, settings: Option<&ResolverSettings>) -> Vec<PathBuf> {
+        let mut paths = Vec::from_iter(self.texts.watched());
+        paths.extend(self.markers.iter().flat_map(MarkerReader::paths));
+        if let (Some(found), None) = (settings, &self.container) {
+            paths.push(PID_DIRECTORY.into());
+            paths.extend(pid_files(&found.settings));
+        }
+        paths
     }
 
     fn read_files(&mut self, settings: &ResolverSettings) -> Option<Source> {

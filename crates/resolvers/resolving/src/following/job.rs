@@ -102,6 +102,8 @@ pub(super) struct Job {
     report: JobReport,
     followed: watch::Receiver<BTreeMap<String, FollowedResolver>>,
     resolver: Option<watch::Sender<ResolverState>>,
+    /// The changes of `resolver`.
+    checks: Option<watch::Receiver<ResolverState>>,
     /// The work that the last request was made for.
     requested: Due,
     requested_at: Instant,
@@ -134,6 +136,7 @@ impl Job {
             report_mark: None,
             report: without_report("the job that disables entries there has not run yet".into()),
             followed: followers.reports.subscribe(),
+            checks: resolver.as_ref().map(watch::Sender::subscribe),
             resolver,
             requested: Due::default(),
             requested_at: Instant::now(),
@@ -181,9 +184,7 @@ impl Job {
     pub(super) async fn request_if_due(&mut self, have_files_changed: bool) {
         let due = self.due();
         let waited = self.requested_at.elapsed();
-        let is_left = |domain: &String| self.report.left_domains.contains(domain);
-        let has_stale_lines = !due.lines.is_empty() || !due.domains.iter().all(is_left);
-        let has_work = !due.outdated.is_empty() || (has_stale_lines && !self.report.leaves_lines);
+        let has_work = self.has_work(&due);
         // A run is cheap enough to notice a new mode of a file.
         self.is_wanted |=
             have_files_changed || due != self.requested || (has_work && waited >= WORK_PAUSE);
@@ -206,11 +207,36 @@ impl Job {
         }
     }
 
-    /// Returns when the follower has reported a change.
+    /// Whether a request must be repeated, even if nothing changes.
+    pub(super) fn is_pending(&self) -> bool {
+        root::service().is_some() && (self.is_wanted || self.has_work(&self.requested))
+    }
+
+    /// The file in which the job reports.
+    pub(super) fn report_path(&self) -> &Path {
+        &self.report_path
+    }
+
+    /// Returns when the follower has reported a change, or the resolver check has found other work.
     pub(super) async fn until_reported(&mut self) {
-        if self.followed.changed().await.is_err() {
-            std::future::pending().await
+        loop {
+            let checked = async { self.checks.as_mut()?.changed().await.ok() };
+            tokio::select! {
+                biased;
+                Ok(()) = self.followed.changed() => return,
+                Some(()) = checked => {}
+                else => std::future::pending().await,
+            }
+            if !self.is_wanted && self.due() != self.requested {
+                return;
+            }
         }
+    }
+
+    fn has_work(&self, due: &Due) -> bool {
+        let is_left = |domain: &String| self.report.left_domains.contains(domain);
+        let has_stale_lines = !due.lines.is_empty() || !due.domains.iter().all(is_left);
+        !due.outdated.is_empty() || (has_stale_lines && !self.report.leaves_lines)
     }
 
     fn due(&self) -> Due {

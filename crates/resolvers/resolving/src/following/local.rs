@@ -1,4 +1,4 @@
-//! Reads the own entries of the resolver beside this node: polls the metadata of its files, and reads those that have changed.
+//! Reads the own entries of the resolver beside this node: watches its files, and reads those that have changed.
 //! The resolver check gets each reading, and so does the follower, if there is one.
 
 use std::convert::Infallible;
@@ -11,9 +11,11 @@ use dns::samples::Hosts;
 use dnsmasq::Settings;
 use entries::Syntax;
 use following::{Entries, EntryList, Location};
+use futures::future::OptionFuture;
 use hosts::{Owner, ResolverEntries};
 use monitoring::resolver::ResolverState;
 use node_config::config::Config;
+use publish::file_watch::{FileWatch, Writers};
 use publish::resolver_settings::ResolverSettings;
 use publish::root::{self, Returns};
 use publish::unbound::Places;
@@ -22,7 +24,7 @@ use publish::{Mode, Work};
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::dnsmasq_files::{DnsmasqFiles, file, gap};
 use super::job::Job;
@@ -31,6 +33,7 @@ use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
 use super::{Followers, Target, entry_files};
 use crate::own_entries::OwnEntries;
+use crate::sharing::{MarkerReader, PIHOLE_ACTIVE_TIME};
 use dns_server::{hosts_path, local_resolver};
 
 /// The task of a node beside a dnsmasq or an Unbound.
@@ -165,45 +168,69 @@ async fn poll(
     }
     let mut source = Arc::<Source>::default();
     let mut root = Returns::from_now();
+    let interval = if readings.is_some() {
+        INTERVAL
+    } else {
+        UNFOLLOWED_INTERVAL
+    };
+    let mut watch = FileWatch::new(work, Writers::Close, interval);
     loop {
+        watch.settle().await;
         // Without the root service, a file that is out of reach would seem unreadable.
         while root::is_absent() {
             root.next().await;
         }
         let data_dir = Arc::clone(&data_dir);
-        let read = move || (unless_paused(&data_dir, || files.read()), files);
+        let report_path = job.as_ref().map(|job| job.report_path().to_owned());
+        let read = move || {
+            let reading = unless_paused(&data_dir, || files.read());
+            let mut paths = files.watched();
+            paths.extend(report_path);
+            watch.set_paths(paths);
+            (reading, files, watch)
+        };
         let reading;
-        (reading, files) = run_blocking(work, read).await?;
+        (reading, files, watch) = run_blocking(work, read).await?;
+        // No event tells the end of a pause.
         let Some(changed) = reading else {
             sleep(INTERVAL).await;
             continue;
         };
-        if let Some(changed) = &changed {
-            own_entries.send_replace(Some(Arc::clone(&changed.own)));
-        }
-
-        let Some(readings) = &mut readings else {
-            drop(changed);
-            sleep(UNFOLLOWED_INTERVAL).await;
-            continue;
-        };
         let has_changed = changed.is_some();
         if let Some(changed) = changed {
-            source = Arc::new(changed);
+            own_entries.send_replace(Some(Arc::clone(&changed.own)));
+            if readings.is_some() {
+                source = Arc::new(changed);
+            }
         }
-        readings.note(Arc::clone(&source)).await?;
 
-        let Some(job) = &mut job else {
-            sleep(INTERVAL).await;
-            continue;
-        };
-        if has_changed && let Some(entries) = readings.entries() {
-            let find = move || entry_files::of_own_machine(&entries);
-            readings.set_files(run_blocking(work, find).await?);
+        let mut needs_timer = false;
+        if let Some(readings) = &mut readings {
+            readings.note(Arc::clone(&source)).await?;
+            needs_timer = !readings.is_confirmed();
+            if let Some(job) = &mut job {
+                if has_changed && let Some(entries) = readings.entries() {
+                    let find = move || entry_files::of_own_machine(&entries);
+                    readings.set_files(run_blocking(work, find).await?);
+                }
+                job.pass_report(readings).await?;
+                job.request_if_due(has_changed).await;
+                needs_timer |= job.is_pending();
+            }
         }
-        job.pass_report(readings).await?;
-        job.request_if_due(has_changed).await;
-        _ = timeout(INTERVAL, job.until_reported()).await;
+
+        // The steps of a Pi-hole and of its keeper are told apart by the time between two readings.
+        let is_paced = files.markers().is_some_and(|markers| {
+            !markers.is_at_rest() || !watch.is_quiet_for(PIHOLE_ACTIVE_TIME)
+        });
+        tokio::select! {
+            biased;
+            () = sleep(INTERVAL), if needs_timer || is_paced => {}
+            () = watch.changed(), if !is_paced => {}
+            Some(()) = files.until_other_settings(), if !is_paced => {}
+            Some(()) = OptionFuture::from(job.as_mut().map(Job::until_reported)) => {}
+            () = root.next() => {}
+        }
     }
 }
 
@@ -266,7 +293,7 @@ impl Files {
     fn read(&mut self) -> Option<Source> {
         match self {
             Self::Dnsmasq(files, settings) => {
-                let found = settings.borrow().clone();
+                let found = settings.borrow_and_update().clone();
                 match found {
                     Some(found) => files.read(&found),
                     None => files.read_without_settings(),
@@ -280,6 +307,35 @@ impl Files {
                     UnboundSettings::read_mounted(&places.settings, &places.mounts, None);
                 Some(read_unbound(last.insert(Box::new(settings)), texts))
             }
+        }
+    }
+
+    /// The paths of the last reading. Blocks.
+    fn watched(&self) -> Vec<PathBuf> {
+        match self {
+            Self::Dnsmasq(files, settings) => {
+                let found = settings.borrow().clone();
+                files.watched(found.as_deref())
+            }
+            Self::Unbound(_, last, _) => {
+                let paths = last.iter().flat_map(|last| last.paths());
+                paths.map(PathBuf::from).collect()
+            }
+        }
+    }
+
+    fn markers(&self) -> Option<&MarkerReader> {
+        match self {
+            Self::Dnsmasq(files, _) => files.markers.as_ref(),
+            Self::Unbound(..) => None,
+        }
+    }
+
+    /// Waits until the node has found other settings of dnsmasq; `None` if it looks for none.
+    async fn until_other_settings(&mut self) -> Option<()> {
+        match self {
+            Self::Dnsmasq(_, settings) => settings.changed().await.ok(),
+            Self::Unbound(..) => None,
         }
     }
 }
@@ -325,7 +381,7 @@ fn own_paths(config: &Config) -> Vec<PathBuf> {
     paths
 }
 
-/// The time between two looks at the metadata. A new CNAME of Pi-hole must be committed before its restart ends.
+/// The time between two looks at the metadata without inotify, and while a reading or the job needs another one. A new CNAME of Pi-hole must be committed before its restart ends.
 const INTERVAL: Duration = Duration::from_millis(400);
 
 /// The same if only warnings depend on the files.

@@ -56,6 +56,11 @@ impl Texts {
         self.marks.len()
     }
 
+    /// The paths of the last walk.
+    pub(super) fn watched(&self) -> impl Iterator<Item = PathBuf> {
+        self.marks.keys().cloned()
+    }
+
     /// Makes `path` a part of the present walk.
     pub(super) fn watch(&mut self, path: &Path) -> Option<FileMark> {
         let present = self.marks.entry(path.to_owned());

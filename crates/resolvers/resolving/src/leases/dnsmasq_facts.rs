@@ -260,8 +260,8 @@ pub(super) fn limits(
     (limits != LeaseLimits::default()).then_some(limits)
 }
 
-/// The time between two looks at the files.
-const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// The least time between two looks at the files: every second round of an idle node.
+const CHECK_INTERVAL: Duration = Duration::from_millis(1500);
 
 /// The most hosts files that are read.
 const FILES_MAX: usize = 32;

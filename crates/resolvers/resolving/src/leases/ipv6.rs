@@ -12,10 +12,11 @@ use dns::query::{Answer, Question};
 use dns::rcode;
 use hosts::{Address, Data, Hostname, RecordType, Timestamp};
 use leases::{Ipv6Addresses, Names, Source};
+use publish::tick;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// A device with a name, and the state of the queries for it.
 struct Device {
@@ -54,7 +55,7 @@ impl Leases {
                 self.lock().await.table.set_ipv6(&addresses_of(&devices));
                 self.changed.notify_one();
             }
-            sleep(ROUND_PAUSE).await;
+            tick(self.work, ROUND_PAUSE).await;
         }
         Ok(())
     }

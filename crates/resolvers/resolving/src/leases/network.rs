@@ -2,13 +2,13 @@
 
 use super::Leases;
 use cluster::tasks::PartResult;
+use publish::tick;
 use raft_store::blocking::run_blocking;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::time::Duration;
-use tokio::time::sleep;
 
 impl Leases {
     /// Looks once for what the configuration does not say.
@@ -53,7 +53,7 @@ impl Leases {
             if !needs_ip && (!needs_network || ip.is_some_and(|ip| ip.is_loopback())) {
                 return Ok(());
             }
-            sleep(INTERVAL).await;
+            tick(self.work, INTERVAL).await;
             self.find_networks().await?;
         }
     }
@@ -65,7 +65,7 @@ impl Leases {
                 let is_closed = run_blocking(self.work, move || is_port_closed(&root)).await?;
                 self.lock().await.is_port_closed = is_closed;
             }
-            sleep(PORT_INTERVAL).await;
+            tick(self.work, PORT_INTERVAL).await;
         }
         Ok(())
     }

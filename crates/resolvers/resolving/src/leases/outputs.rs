@@ -11,6 +11,7 @@ use proto::cluster::{LeaseLimits, LeaseStatus};
 use publish::Published;
 use publish::lease_file::LeaseFileState;
 use publish::resolver_settings::{ResolverSettings, short_names};
+use publish::tick;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::mem;
@@ -149,7 +150,7 @@ impl Outputs {
                 // The publisher ends first when the node stops.
                 Ok(()) = self.published.changed() => {}
                 Ok(()) = file.changed() => {}
-                () = sleep(INTERVAL) => {}
+                () = tick(leases.work, INTERVAL) => {}
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Polls the lease files.
+//! Watches the lease files.
 //!
 //! dnsmasq truncates its file and writes it again, so a read may see a part of it. A read counts if the metadata are
 //! equal before and after it, its last line is complete, and the file has been unchanged for 200 ms. It counts earlier
@@ -9,6 +9,7 @@ use cluster::tasks::PartResult;
 use dnsmasq::{PathOption, Switch};
 use futures::future::{try_join, try_join_all};
 use leases::{FILE_BYTES_MAX, InvalidFile, KEA_SUFFIXES, LeaseFile, Source};
+use publish::file_watch::{FileWatch, Writers};
 use publish::resolver_settings::ResolverSettings;
 use publish::{FileMark, Files};
 use raft_store::blocking::run_blocking;
@@ -79,19 +80,26 @@ impl Leases {
     async fn watch_file(&self, index: usize, path: &Path, settings: &Settings) -> PartResult {
         let is_configured = self.config.files.is_some();
         let (mut file, mut was_stale) = (WatchedFile::new(path, is_configured), false);
+        let mut settings = settings.clone();
+        let mut watch = FileWatch::new(self.work, Writers::KeepOpen, INTERVAL);
         loop {
             // With `leasefile-ro`, dnsmasq no longer writes its file. A script may write another one.
-            let is_stale = settings.borrow().as_ref().is_some_and(|it| {
-                let mut named = it.settings.paths_of(PathOption::LeaseFile);
-                it.settings.is_on(Switch::LeasefileRo)
+            let is_stale = settings.borrow_and_update().as_ref().is_some_and(|found| {
+                let mut named = found.settings.paths_of(PathOption::LeaseFile);
+                found.settings.is_on(Switch::LeasefileRo)
                     && (!is_configured || named.any(|named| named == path))
             });
             if std::mem::replace(&mut was_stale, is_stale) != is_stale {
                 file = WatchedFile::new(path, is_configured);
             }
             let files = Arc::clone(&self.files);
+            let poll = move || {
+                let look = file.look(&*files);
+                watch.set_paths(file.parts().collect());
+                (look, file, watch)
+            };
             let look;
-            (look, file) = run_blocking(self.work, move || (file.look(&*files), file)).await?;
+            (look, file, watch) = run_blocking(self.work, poll).await?;
             if let Some((found, content)) = look.news {
                 let (mut state, now) = (self.lock().await, self.now());
                 let update = move || {
@@ -108,7 +116,16 @@ impl Leases {
                 run_blocking(self.work, update).await?;
                 self.changed.notify_one();
             }
-            sleep(look.pause).await;
+            if file.is_settled && watch.is_complete() {
+                tokio::select! {
+                    biased;
+                    () = watch.changed() => {}
+                    Ok(()) = settings.changed() => {}
+                }
+            } else {
+                sleep(look.pause).await;
+            }
+            watch.settle().await;
         }
     }
 }
@@ -299,7 +316,7 @@ fn read_limited(file: impl Read + Seek) -> io::Result<(Vec<u8>, bool)> {
 /// Several times the header of Kea.
 const HEADER_BYTES_MAX: u64 = 1024;
 
-/// Time between two polls of a file.
+/// Time between two polls of a file that inotify does not cover.
 const INTERVAL: Duration = Duration::from_millis(500);
 
 /// The same for a file that is absent or unreadable, if the configuration names it or it has existed.

@@ -10,6 +10,7 @@ use dns::samples::Hosts;
 use hosts::{Hostname, Names, RecordName, sort};
 use publish::resolver_settings::foreign::Entries;
 use publish::resolver_settings::start_time;
+use publish::tick;
 use publish::{readable, root};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
@@ -18,7 +19,6 @@ use std::mem;
 use std::sync::Arc;
 use tokio::sync::Notify;
 use tokio::task::JoinError;
-use tokio::time::sleep;
 
 impl ResolverCheck {
     /// Notifies `files_read` after each look. Never returns, unless a thread panics.
@@ -31,7 +31,7 @@ impl ResolverCheck {
         let mut last_start = None;
         let mut last_shared = None;
         loop {
-            sleep(LIVENESS).await;
+            tick(self.comparer.work, LIVENESS).await;
             // Without the root service, a file that is out of reach would seem empty.
             if root::is_absent() {
                 files_read.notify_one();

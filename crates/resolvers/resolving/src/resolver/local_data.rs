@@ -9,6 +9,7 @@ use dns::check::Path;
 use findings::faults::resolver::Difference;
 use hosts::{Hostname, Names};
 use monitoring::resolver::ResolverState;
+use publish::tick;
 use publish::unbound::{Places, Writer};
 use publish::{FileMark, Files, Published};
 use raft_store::blocking::run_blocking;
@@ -128,7 +129,7 @@ impl LocalDataWriter {
                 Ok(()) = own.changed() => true,
                 Ok(()) = leases.changed() => true,
                 Ok(()) = entries.changed() => true,
-                () = sleep(LIVENESS) => false,
+                () = tick(comparer.work, LIVENESS) => false,
             };
         }
     }

@@ -12,6 +12,7 @@ use publish::own_name;
 use publish::resolver_settings::{
     ResolverSettings, listed_servers, served, text, upstream_addresses,
 };
+use publish::tick;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -20,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::task::JoinError;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 /// What the settings of the node say about its machine.
 #[derive(Clone, Debug)]
@@ -76,7 +77,7 @@ impl ResolverCheck {
         let (mut examined, mut had_upstream, mut asked) = (None, false, None);
         loop {
             // The settings are read first.
-            sleep(INTERVAL).await;
+            tick(self.comparer.work, INTERVAL).await;
             let found = self.comparer.settings.borrow().clone();
             let revision = self.written.borrow().as_ref().map(|it| it.revision);
             let is_known = examined.as_ref().is_some_and(|(settings, at, next)| {

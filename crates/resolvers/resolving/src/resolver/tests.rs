@@ -20,6 +20,7 @@ use std::io;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use tokio::io::duplex;
+use tokio::time::sleep;
 
 #[derive(Debug, Default)]
 struct Resolver {

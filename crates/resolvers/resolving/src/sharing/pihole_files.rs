@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fs::{File, Metadata};
 use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use hosts::{hex, sha256};
 use pihole::{
@@ -18,6 +18,8 @@ use publish::container::Directory;
 use publish::outputs::is_localhost;
 use publish::root::{self, PiholeRequest, PiholeVersion, Request};
 use serde::{Deserialize, Serialize};
+
+use super::pihole_list::GENERATED;
 
 /// What the node needs of pihole.toml.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -39,6 +41,11 @@ pub struct Settings {
 pub struct Generated {
     pub(super) version: Option<PiholeVersion>,
     pub(super) text: String,
+}
+
+/// The files that [`settings`] and [`generated`] read.
+pub(super) fn paths(directory: &Path) -> Vec<PathBuf> {
+    vec![directory.join(SETTINGS), directory.join(GENERATED)]
 }
 
 /// Reads the settings in `directory`; `None` if they still have the `known` version.

@@ -107,6 +107,17 @@ impl MarkerReader {
         }
     }
 
+    /// The two files with markers.
+    pub(crate) fn paths(&self) -> Vec<PathBuf> {
+        pihole_files::paths(&self.directory)
+    }
+
+    /// Whether only a change of a file gives another source.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        let is_edited = |last: &Source| last.provenance == Provenance::Edited;
+        self.withheld.is_none() && self.last.as_ref().is_some_and(is_edited)
+    }
+
     /// The source of `read_files` with its provenance. Both return `None` if nothing has changed since the last call.
     pub(crate) fn read(&mut self, read_files: impl FnOnce() -> Option<Source>) -> Option<Source> {
         if !self.link.has_keeper() {

@@ -82,9 +82,17 @@ impl<L: ListAdapter> Rounds<L> {
         let least = poll / 10;
         sleep(least).await;
         tokio::select! {
+            () = self.until_other_answers() => {}
+            () = sleep(poll - least) => {}
+        }
+    }
+
+    /// Waits for a change of the node's answers.
+    pub(super) async fn until_other_answers(&mut self) {
+        tokio::select! {
             Ok(()) = self.applied.changed() => {}
             Ok(()) = self.node.own.changed() => {}
-            () = sleep(poll - least) => {}
+            else => std::future::pending().await,
         }
     }
 
