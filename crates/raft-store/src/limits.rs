@@ -68,22 +68,26 @@ pub const UNFLUSHED_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// little of it.
 pub const SPARE_BYTES: u64 = 8 * 1024 * 1024;
 
-/// Number of changed keys after which the state store is written, unless the write is deferred. It
-/// is not written for single changes: their rows would wear flash more than the log, which has all
-/// of them. After a kill, the next start applies the changes since the last write or snapshot again.
-/// So does the start after a stop at which this number of keys or more was waiting.
+/// The state store is written once that saves the next start the work for so many rows, unless the
+/// write is deferred. It is not written for single changes: their rows would wear flash more than
+/// the log, which has all of them. After a kill, the next start applies the changes since the last
+/// write or snapshot again. So does the start after a stop at which so many keys were waiting.
 pub const STORED_AFTER_ROWS: usize = 32_768;
 
+/// The work of a start for a log entry, apart from what it changes, in rows: the entry itself, its
+/// request and its row in the history.
+pub const ENTRY_COST_ROWS: u64 = 3;
+
 /// Number of entries since the last write of the state store from which the next one is deferred.
-/// A lasting load of single changes reaches it before [`STORED_AFTER_ROWS`] keys and before the
-/// default of a snapshot. An import does not.
+/// A lasting load of single changes reaches it before [`STORED_AFTER_ROWS`] and before the default
+/// of a snapshot. A series of imports does not.
 pub const DEFERRED_FROM_ENTRIES: u64 = 8192;
 
 /// Memory limit in bytes up to which a node has no state store. sled takes some 10 MiB while it is
 /// written or opened, and the few hosts of such a node are loaded quickly from snapshot and log.
 pub const SMALL_NODE_BYTES: u64 = 128 * 1024 * 1024;
 
-/// Number of changed keys at which a deferred write begins. They take some 12 MiB. `apply` waits
+/// Number of changed keys at which a write begins in any case. They take some 12 MiB. `apply` waits
 /// until the writer has taken them, so that memory is bounded if the disk is slower than the changes.
 pub const PENDING_ROWS_MAX: usize = 4 * STORED_AFTER_ROWS;
 

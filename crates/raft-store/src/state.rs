@@ -1,10 +1,10 @@
 //! The state store: hosts, requests, history and named snapshots as rows, and their log position.
 //!
-//! All of it can be rebuilt from snapshot and log. It only makes starts fast, so it is written
-//! rarely: before the log is purged beyond it, after many changes and at a normal stop, unless that
-//! takes long. The stored state may therefore be older than the applied one; openraft applies the
-//! missing entries again at the next start. A state that cannot be opened or verified is kept under
-//! another name and rebuilt. A node with little memory has none.
+//! All of it can be rebuilt from snapshot and log. It replaces a damaged snapshot, and shortens the
+//! start after many changes. So it is written rarely: before the log is purged beyond it, and when
+//! that saves the next start much work. The stored state may therefore be older than the applied
+//! one; openraft applies the missing entries again at the next start. A state that cannot be opened
+//! or verified is kept under another name and rebuilt. A node with little memory has none.
 
 mod batches;
 mod checksums;

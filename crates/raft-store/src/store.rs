@@ -80,8 +80,8 @@ impl Environment {
 pub struct StoreOptions {
     /// The options of the log. `must_exist` is ignored: the store determines it.
     pub log: LogOptions,
-    /// Number of changed keys after which the state is written: [`STORED_AFTER_ROWS`] by default,
-    /// which is also the maximum. 0 writes it after each change. A lasting load defers the write.
+    /// The state is written once that saves the next start so many rows: [`STORED_AFTER_ROWS`] by
+    /// default, which is also the maximum. 0 writes it after each change. A lasting load defers the write.
     pub stored_after_rows: usize,
     /// The memory that the node may use. A state that exceeds it is not opened, and a change that
     /// exceeds it is not applied. Both are errors, after which the limit reports the excess.

@@ -25,9 +25,9 @@ impl StoredState {
         Ok(())
     }
 
-    /// Writes the state if many changed keys wait, so that the next start has little to apply.
+    /// Writes the state if that saves the next start much work.
     pub async fn catch_up(&self) -> Result<(), StateFault> {
-        if self.0.has_many_keys() {
+        if self.0.saves_much() {
             self.0.sync().await?;
         }
         Ok(())

@@ -1,10 +1,14 @@
 //! Writes the state store in the background, long after changes are acknowledged.
 //!
 //! The queue has a set of changed keys and the newest state, where the writer looks their values
-//! up. It is written with each snapshot, when a caller waits for it, when it has many keys, and
-//! when the store is closed. Many changes of one host thus become one write, and memory is bounded
-//! by the number of keys; `apply` waits only if that limit is reached. The first failure is final:
-//! the node stops, and the next start applies the missing changes again.
+//! up. It is written with each snapshot, when a caller waits for it, when it is full, and when that
+//! saves the next start much work. Many changes of one host thus become one write, and memory is
+//! bounded by the number of keys; `apply` waits only if that limit is reached. The first failure is
+//! final: the node stops, and the next start applies the missing changes again.
+//!
+//! A start reads a row from the log as fast as from the state store. So a write saves only the work
+//! for each entry, and for rows that have changed more than once. An import of new hosts has little
+//! of both, and stays in the queue, also at a stop.
 //!
 //! Under a lasting load, these writes would take a quarter of a follower's CPU time. So a queue that
 //! spans [`DEFERRED_FROM_ENTRIES`] entries is deferred: it is not written with a snapshot, and only
@@ -43,7 +47,7 @@ use super::worker::{Job, Worker};
 use super::{Generations, StateError, StateStore};
 use crate::applied::Applied;
 use crate::disk::Work;
-use crate::limits::{DEFERRED_FROM_ENTRIES, PENDING_ROWS_MAX, STORED_AFTER_ROWS};
+use crate::limits::{DEFERRED_FROM_ENTRIES, ENTRY_COST_ROWS, PENDING_ROWS_MAX, STORED_AFTER_ROWS};
 use crate::log::Log;
 
 /// The state can no longer be stored, so the node must stop.
@@ -71,7 +75,7 @@ pub(crate) struct StateWriter {
 #[derive(Debug)]
 struct Shared {
     queue: Mutex<Queue>,
-    /// The number of changed keys after which the queue is written.
+    /// The queue is written once that saves the next start so many rows.
     rows_max: usize,
     /// Signals the thread: the queue is due.
     wake: Condvar,
@@ -85,6 +89,8 @@ struct Shared {
 #[derive(Debug, Default)]
 struct Queue {
     job: Job,
+    /// How often the rows of the job have changed, without those that each entry has.
+    row_changes: usize,
     /// Callers that wait until all earlier writes are durable.
     waiting: Vec<oneshot::Sender<()>>,
     /// Whether the parts of a large change are arriving.
@@ -98,7 +104,7 @@ struct Queue {
 
 impl StateWriter {
     /// Starts a writer on `store`, the current generation with the state `stored`, for entries that
-    /// `log` has flushed. It writes after `rows_max` changed keys, at most [`STORED_AFTER_ROWS`].
+    /// `log` has flushed. It writes once that saves `rows_max` rows, at most [`STORED_AFTER_ROWS`].
     pub(crate) fn start(
         generations: Generations,
         store: Box<dyn StateStore>,
@@ -149,10 +155,10 @@ impl StateWriter {
         self.shared.queue().stored_index
     }
 
-    /// Whether the queue has enough keys for a write, and no large change is arriving.
-    pub(super) fn has_many_keys(&self) -> bool {
+    /// Whether a write saves the next start much work, and no large change is arriving.
+    pub(super) fn saves_much(&self) -> bool {
         let queue = self.shared.queue();
-        !queue.is_postponed && queue.has_keys(self.shared.rows_max)
+        !queue.is_postponed && queue.saves(self.shared.rows_max)
     }
 
     /// Whether the queue spans so many entries that a snapshot does not write it.
@@ -184,10 +190,13 @@ impl StateWriter {
             return Ok(());
         }
         // A large change has many keys, which must not be added while the queue is locked.
-        let keys = rows.into_iter().map(StateKey::of).collect();
+        let keys: BTreeSet<_> = rows.into_iter().map(StateKey::of).collect();
+        let is_of_entries = |key: &&StateKey| matches!(key, StateKey::Changes(_));
+        let row_changes = keys.len() - keys.iter().filter(is_of_entries).count();
         self.queue(|queue| {
             queue.job.to = Some(to);
             queue.job.add(keys);
+            queue.row_changes += row_changes;
             queue.is_postponed = parts_follow;
         })
     }
@@ -229,6 +238,7 @@ impl StateWriter {
                 replace: Some(with),
                 ..Job::default()
             };
+            queue.row_changes = 0;
             queue.is_postponed = false;
             queue.waiting.push(done);
         })?;
@@ -245,9 +255,16 @@ impl StateWriter {
         }
     }
 
-    /// Writes and flushes the queue unless that takes long, and ends the thread. Blocks.
+    /// Writes and flushes the queue unless that takes long or saves little, and ends the thread. Blocks.
     pub(crate) fn stop(&self) -> Result<(), StateFault> {
-        self.shared.queue().stop = true;
+        {
+            let mut queue = self.shared.queue();
+            let saves_enough = queue.saves(queue.job.keys.len() / 2);
+            if !saves_enough && !self.shared.is_due(&queue) {
+                queue.job = Job::default();
+            }
+            queue.stop = true;
+        }
         self.shared.wake.notify_one();
         let thread = self.thread.lock().take();
         match thread {
@@ -308,13 +325,10 @@ impl Shared {
         }
     }
 
-    /// Whether a caller waits, or there are many keys and no large change is arriving.
+    /// Whether a caller waits, or the queue is long and no large change is arriving.
     fn is_due(&self, queue: &Queue) -> bool {
-        let is_long = if queue.is_deferred() {
-            queue.has_keys(PENDING_ROWS_MAX)
-        } else {
-            queue.has_keys(self.rows_max)
-        };
+        let is_full = queue.job.keys.len() >= PENDING_ROWS_MAX;
+        let is_long = is_full || (!queue.is_deferred() && queue.saves(self.rows_max));
         queue.stop
             || queue.job.replace.is_some()
             || !queue.waiting.is_empty()
@@ -360,6 +374,7 @@ impl Shared {
         self.taken.send_modify(|taken| *taken += 1);
         let Queue {
             job,
+            row_changes: _,
             waiting,
             is_postponed: _,
             has_rest,
@@ -419,8 +434,16 @@ impl Shared {
 }
 
 impl Queue {
-    fn has_keys(&self, count: usize) -> bool {
-        self.job.to.is_some() && self.job.keys.len() >= count
+    /// Whether a write saves the next start the work for so many `rows`. That start loads the changed
+    /// keys, and need not apply the entries.
+    fn saves(&self, rows: usize) -> bool {
+        let Some(to) = &self.job.to else {
+            return false;
+        };
+        let entries = to.index().unwrap_or(0).saturating_sub(self.stored_index);
+        let for_entries = entries.saturating_mul(ENTRY_COST_ROWS);
+        let applying = for_entries.saturating_add(self.row_changes as u64);
+        applying.saturating_sub(self.job.keys.len() as u64) >= rows as u64
     }
 
     fn is_deferred(&self) -> bool {

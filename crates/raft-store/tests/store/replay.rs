@@ -1,14 +1,15 @@
 //! A start after a kill or a power cut applies the changes again that the stored state lacks.
 
 use futures::executor::block_on;
+use hosts::{Command, Comment, ConflictMode, HostFields};
 use raft_store::disk::Disk as _;
-use raft_store::limits::DEFERRED_FROM_ENTRIES;
+use raft_store::limits::{DEFERRED_FROM_ENTRIES, ENTRY_COST_ROWS};
 use raft_store::{Store, StoreOptions};
 
 use crate::driver::{IDENTITY, Machine, Node};
-use crate::history::History;
+use crate::history::{History, host, import};
 
-/// Opens the store of `machine`, which writes its state after this many changed keys.
+/// Opens the store of `machine`, which writes its state once that saves a start so many rows.
 fn open(machine: &Machine, stored_after_rows: usize) -> Node {
     let options = StoreOptions {
         stored_after_rows,
@@ -100,7 +101,36 @@ fn the_state_is_written_before_many_changed_rows_are_missing() {
     }
 }
 
-/// A node that has deferred the write of more changed keys than it otherwise keeps.
+#[test]
+fn an_import_is_not_stored_until_its_hosts_have_changed_again() {
+    const ROWS: usize = 100;
+    let machine = Machine::default();
+    let stored = || open(&killed(&machine), ROWS).applied().applied;
+    let mut history = History::new();
+    history.change(import(&history.model, 0, 300));
+    let imported = history.last();
+    let mut node = open(&machine, ROWS);
+    node.vote(1).unwrap();
+    node.run(&history.entries).unwrap();
+    block_on(node.store.state.catch_up()).unwrap();
+    assert_eq!(stored(), None);
+    node.close();
+    assert_eq!(stored(), None, "after a stop");
+    assert_complete(open(&killed(&machine), ROWS), &history);
+
+    let mut node = open(&machine, ROWS);
+    node.apply_committed().unwrap();
+    let commented = (0..300).map(|number| HostFields {
+        comment: Some(Comment::parse("again").unwrap()),
+        ..host(number)
+    });
+    let command = Command::import(commented.collect(), ConflictMode::Replace);
+    history.command(&command, 1);
+    node.run(history.after(Some(imported.index))).unwrap();
+    assert_eq!(stored(), Some(history.last()));
+}
+
+/// A node that has deferred a write that it would otherwise have begun.
 fn after_load(machine: &Machine) -> (Node, History) {
     let mut history = History::new();
     while history.next() < DEFERRED_FROM_ENTRIES {
@@ -109,7 +139,8 @@ fn after_load(machine: &Machine) -> (Node, History) {
     for number in 0..200 {
         history.add(number);
     }
-    let mut node = open(machine, 100);
+    let before_deferral = usize::try_from(DEFERRED_FROM_ENTRIES * ENTRY_COST_ROWS).unwrap();
+    let mut node = open(machine, before_deferral + 100);
     node.vote(1).unwrap();
     for entries in history.entries.chunks(1000) {
         node.run(entries).unwrap();
