@@ -96,7 +96,7 @@ fn a_laptop_keeps_its_names_after_one_command_on_each_machine() {
 }
 
 /// Restarts the router, which also plays the Internet, with these DNS servers for devices. `[::]` is its own address.
-fn announce(router: &Machine, ipv4: &str, ipv6: &str) {
+pub(super) fn announce(router: &Machine, ipv4: &str, ipv6: &str) {
     router.run("if [ -e /run/router.pid ]; then kill $(cat /run/router.pid); fi");
     router.until(&format!(
         "dnsmasq -C /dev/null -x /run/router.pid -l /run/leases -u nobody -Rh --domain=home --no-ping \
@@ -150,9 +150,9 @@ fn assert_names(laptop: &Debian<'_>) {
     }
 }
 
-const WITH_PROBE: &str = "ROUTER_HOSTS_NO_LAN_PROBE=";
+pub(super) const WITH_PROBE: &str = "ROUTER_HOSTS_NO_LAN_PROBE=";
 
-const OLD_SETTINGS: &str = "domain=lan
+pub(super) const OLD_SETTINGS: &str = "domain=lan
 expand-hosts
 local=/lan/
 server=/home/192.168.1.1

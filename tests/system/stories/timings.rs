@@ -1,13 +1,85 @@
-//! Prints how long an edit in one resolver takes to the other one, and a machine from its power-on to its first answer.
+//! Prints how long the commands of the quick start take, an edit in one resolver to the other one, and a machine from its
+//! power-on to its first answer.
 //!
 //! `ROUTER_HOSTS_OUTAGES` sets the number of runs. No time makes the test fail, but a missing answer does.
 
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use super::followed_names::{ATTIC, CELLAR, install_attic, install_cellar};
+use super::followed_names::{ATTIC, CELLAR, VIP, install_attic, install_cellar};
 use super::lan::Lan;
+use super::newcomer::{OLD_SETTINGS, WITH_PROBE, announce};
+use super::two_machines::until_redundant;
 use crate::following::resolver::Resolver;
+use crate::support::Debian;
+
+#[test]
+fn the_quick_start_leads_to_answers_at_the_virtual_ip() {
+    let lan = Lan::boot();
+    let router = lan.add_machine(1);
+    announce(&router, ATTIC, "");
+    let mut attic = lan.add_debian("attic", 11);
+    let mut cellar = lan.add_debian("cellar", 12);
+    attic.write("/etc/dnsmasq.d/home.conf", OLD_SETTINGS);
+    for machine in [&mut attic, &mut cellar] {
+        machine.install("dnsmasq keepalived");
+        machine.install_router_hosts();
+        machine.log_in_as_root();
+    }
+
+    let created = type_timed(&attic, "init", &format!("\n{VIP}\n"));
+    let invitation = created.split_whitespace().last().unwrap();
+    type_timed(&cellar, &format!("join {invitation}"), "\n\n");
+    lan.until_answer(&[VIP, ATTIC, CELLAR], "nas.lan", "192.168.1.8");
+    until_redundant(&cellar);
+    type_timed(&cellar, "doctor || true", "");
+    type_timed(&cellar, "cluster leave --yes", "");
+    lan.until_answer(&[VIP], "nas.lan", "192.168.1.8");
+}
+
+/// Runs `router-hosts` with `words` in a terminal. Prints each line and each label of a spinner with its second, and
+/// returns all output.
+#[track_caller]
+fn type_timed(machine: &Debian<'_>, words: &str, keys: &str) -> String {
+    // At the end of its input, `script` would pause. The pipe stays open.
+    let shown = machine.run(&format!(
+        "cd $(mktemp -d); mkfifo keys; exec 3<>keys; printf '{keys}' >&3
+        {WITH_PROBE} TERM=xterm NO_COLOR=1 script -qe -E never -T /run/pauses -c 'stty cols 200 rows 50; router-hosts {words}' <&3"
+    ));
+
+    let without_invitation = words.split(" rh1-").next().unwrap();
+    eprintln!("$ router-hosts {without_invitation}");
+    let mut rest = shown.as_bytes();
+    let mut seconds = 0.0;
+    let mut silence_max: f64 = 0.0;
+    let mut last_line = String::new();
+    for row in machine.run("cat /run/pauses").lines() {
+        let (pause, length) = row.split_once(' ').unwrap();
+        let pause: f64 = pause.parse().unwrap();
+        seconds += pause;
+        silence_max = silence_max.max(pause);
+        let piece = rest.split_off(..length.parse().unwrap()).unwrap();
+        for line in String::from_utf8_lossy(piece).split(['\r', '\n']) {
+            let line = line.replace("\x1b[2K", "");
+            let line = without_animation(&line).trim();
+            if !line.is_empty() && line != last_line {
+                eprintln!("{seconds:5.2} s  {line}");
+                line.clone_into(&mut last_line);
+            }
+        }
+    }
+    eprintln!("{seconds:.2} s in all, at most {silence_max:.2} s without output");
+    shown
+}
+
+/// Only the label, if `line` is a frame of a spinner or a progress bar.
+fn without_animation(line: &str) -> &str {
+    let Some(frame) = line.strip_prefix(|first: char| !first.is_ascii()) else {
+        return line;
+    };
+    let mut parts = frame.split(|letter: char| letter.is_ascii_digit() || !letter.is_ascii());
+    parts.next().unwrap()
+}
 
 #[test]
 fn an_edit_and_a_boot_lead_to_an_answer() {
