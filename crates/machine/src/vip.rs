@@ -10,6 +10,7 @@ mod last;
 mod lease_wait;
 mod mistakes;
 mod obstacles;
+pub(crate) mod precheck;
 mod process;
 mod report;
 mod rounds;
@@ -358,8 +359,7 @@ pub fn add<P>(
     };
     let wanted = [Some(address.into()), arguments.ipv6.map(IpAddr::V6)];
     if let Some(ip) = wanted.into_iter().flatten().find(is_own) {
-        let message = format!("{ip} is an address of this machine");
-        return Err(Failure::of(reasons::VIP_IN_USE, message));
+        return Err(admission::own_address(ip));
     }
     let ((interface, own), resolver) = (lan_of(&interfaces, address)?, Resolver::find(None));
     let new = Vip {
@@ -406,7 +406,15 @@ pub fn add<P>(
     } else {
         in_one_thread(admission::check_free(&new, is_here, &settings, advertised))?
     };
-    admission::try_resolver(&new, own, is_here, resolver.as_ref())?;
+    let trial = admission::Trial {
+        address,
+        ipv6: new.ipv6,
+        interface: &new.interface,
+        own,
+        resolver: resolver.as_ref(),
+    };
+    trial.at_own_address()?;
+    trial.at_new_address(is_here)?;
     match &*heard {
         Ok(heard) => {
             let mut lasting = heard.clone();

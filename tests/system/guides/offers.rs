@@ -10,6 +10,11 @@ const GATEWAY: &str = "If the router 192.168.1.1 runs openwrt";
 const VIP: &str = "Virtual IP for failover";
 const INIT: &str = "router-hosts cluster init";
 
+const UNBOUND: &str = r#"rm -rf /etc/unbound; mkdir -p /etc/unbound/unbound.conf.d /var/lib/unbound; chown unbound /var/lib/unbound
+printf '%s\n' 'include-toplevel: "/etc/unbound/unbound.conf.d/*.conf"' server: 'interface: 0.0.0.0' 'module-config: iterator' \
+    'access-control: 192.168.1.0/24 allow' forward-zone: 'name: .' 'forward-addr: 192.168.1.254' >/etc/unbound/unbound.conf
+systemctl restart unbound"#;
+
 /// A machine whose dnsmasq has an entry for `NAME-tv.lan`.
 fn with_entry(switch: &Switch, name: &str, number: u8) -> Machine {
     let machine = machine(switch, name, number);
@@ -161,4 +166,50 @@ fn only_a_gateway_with_ssh_is_offered_a_copy() {
     );
     attic.run("router-hosts host get proxmox.lan; router-hosts host add nas.lan 192.168.1.8");
     attic.until("dig @192.168.1.1 +short nas.lan | grep -x 192.168.1.8");
+}
+
+#[test]
+fn an_unusable_virtual_ip_is_refused_before_the_first_change() {
+    let switch = lan();
+    let attic = with_entry(&switch, "attic", 11);
+    let cellar = with_entry(&switch, "cellar", 12);
+    let refuses = |machine: &Machine, command: &str, address: &str, cause: &str| {
+        machine.fails(&format!("{command} --vip {address}"), &[cause]);
+        machine.run("test ! -e /etc/router-hosts/node.toml");
+    };
+    let set = |lines: &str| {
+        attic.run(&format!(
+            "printf '%s\\n' {lines} >/etc/dnsmasq.d/home.conf; systemctl restart dnsmasq"
+        ));
+    };
+
+    refuses(&attic, INIT, "10.9.9.9", "no address of a device");
+    refuses(&attic, INIT, "192.168.1.11", "which has 192.168.1.11 ");
+    refuses(&attic, INIT, "192.168.1.254", "a device answers for it");
+    set("bind-interfaces dhcp-range=192.168.1.100,192.168.1.150 dhcp-leasefile=/run/leases");
+    refuses(&attic, INIT, "192.168.1.120", "DHCP server of this machine");
+    refuses(&attic, INIT, "192.168.1.53", "by `bind-dynamic`");
+
+    set("bind-dynamic");
+    let token = attic.json(&format!("{INIT} --vip 192.168.1.53"))["next"]["token"].take();
+    let join = format!("router-hosts join {token}");
+    refuses(&cellar, INIT, "192.168.1.53", "192.168.1.11 holds it");
+    refuses(&cellar, &join, "192.168.1.254", "a device answers for it");
+
+    // The Unbound of many guides would reply from the main address of its machine.
+    cellar.needs(&["unbound"]);
+    cellar.run(&format!("systemctl stop dnsmasq; {UNBOUND}"));
+    cellar.run(&format!("{join} --vip 192.168.1.53"));
+}
+
+#[test]
+fn the_offer_of_a_virtual_ip_names_a_setting_that_prevents_it() {
+    let switch = lan();
+    let attic = with_entry(&switch, "attic", 11);
+    let token = attic.json(&format!("{INIT} --vip 192.168.1.53"))["next"]["token"].take();
+    let cellar = machine(&switch, "cellar", 12);
+    cellar.run("echo bind-interfaces >/etc/dnsmasq.d/home.conf; systemctl restart dnsmasq");
+    let shown = typed(&cellar, &format!("router-hosts join {token}"), "n\nn\n");
+    let (before_question, _) = shown.split_once("[Y/n]").unwrap();
+    assert!(before_question.contains("by `bind-dynamic`"), "{shown}");
 }

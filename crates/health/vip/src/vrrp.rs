@@ -87,8 +87,28 @@ impl Listener {
     /// # Errors
     /// The socket cannot be read.
     pub fn heard(self) -> io::Result<Vec<Advertisement>> {
+        self.heard_until(|_| false)
+    }
+
+    /// The machine that advertises `address`, as soon as it does; `None` at the end of the time to listen.
+    ///
+    /// # Errors
+    /// The socket cannot be read.
+    pub fn holder_of(self, address: Ipv4Addr) -> io::Result<Option<Ipv4Addr>> {
+        let has_address = |group: &Advertisement| group.addresses.contains(&address);
+        let heard = self.heard_until(has_address)?;
+        Ok(heard.into_iter().find(has_address).map(|group| group.from))
+    }
+
+    fn heard_until(
+        self,
+        is_last: impl Fn(&Advertisement) -> bool,
+    ) -> io::Result<Vec<Advertisement>> {
         let (mut all, mut packet) = (Vec::new(), [0; 1500]);
         for _ in 0..READS_MAX {
+            if all.last().is_some_and(&is_last) {
+                break;
+            }
             match self.socket.recv(&mut packet) {
                 Ok(length) => {
                     let read = packet.get(..length).and_then(Advertisement::parse);

@@ -9,6 +9,7 @@ use crate::resolver::find::Resolver;
 use crate::resolver::{DNSMASQ_FILE, not_found, pinning};
 use crate::system::files;
 use crate::system::{Service, apt};
+use crate::vip::precheck::Cluster;
 use client::signals::Interrupt;
 use dnsmasq::{PathOption, Place};
 use publish::resolver_settings;
@@ -23,10 +24,11 @@ use vip::questions::Asker;
 /// Returns the options for the rest of the setup: a resolver that was installed for the node is connected without a question.
 ///
 /// # Errors
-/// An option needs a program that is missing, or an installation has failed.
+/// An option needs a program that is missing, the virtual IP is unusable, or an installation has failed.
 pub(super) async fn prepare(
     machine: &Machine,
     setup: &Options,
+    cluster: Cluster,
     user: &impl User,
 ) -> Result<Options, Failure> {
     let mut setup = setup.clone();
@@ -39,7 +41,7 @@ pub(super) async fn prepare(
         ));
     }
     if let Some(address) = setup.vip {
-        crate::vip::check_place(address)?;
+        virtual_ip::check_usable(machine, address, cluster, user).await?;
         virtual_ip::confirm_replacement(machine, &setup, address, user).await?;
     }
     if has_no_dns || setup.connect == Some(false) {

@@ -3,6 +3,7 @@
 use super::machine::{Machine, refused};
 use super::start::{Origin, finish, start};
 use super::{Entries, Options, blank, entries, leave::is_copy, removed, virtual_ip};
+use crate::vip::precheck::Cluster;
 use crate::{User, sharing};
 use client::client_files::absolute;
 use client::join::{JoinTarget, greet};
@@ -108,7 +109,7 @@ pub async fn keep_existing(
         ..setup.clone()
     };
     if config.resolver.is_none() || setup.vip.is_some() {
-        setup = blank::prepare(&machine, &setup, user).await?;
+        setup = blank::prepare(&machine, &setup, Cluster::Existing, user).await?;
     }
     let origin = Origin {
         is_repeated: true,

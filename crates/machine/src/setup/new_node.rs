@@ -8,6 +8,7 @@ use super::{Options, blank, own_address, removed};
 use crate::User;
 use crate::system::flash_copy;
 use crate::system::own_cluster::{greet_again, rejoin_target};
+use crate::vip::precheck::Cluster;
 use client::client_files::unusable;
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, enrol, greet};
 use client::joined::Restored;
@@ -37,7 +38,7 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure>
     // Finds out early whether the node could start.
     let port = OpenPort::new(&Environment::real(), &new.config().listen).await?;
     port.close().await;
-    let setup = &blank::prepare(&machine, setup, user).await?;
+    let setup = &blank::prepare(&machine, setup, Cluster::New, user).await?;
     machine.create_directories(new.config(), setup)?;
     let key = machine.client.key()?;
     let founded = new.found(&key, &SystemClock).map_err(refused)?;
@@ -57,7 +58,7 @@ pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Resul
     let target = JoinTarget::from(token);
     let mut greeted = greet(&target).await?;
     let may_take_long = setup.has_user || setup.install || setup.vip.is_some();
-    let mut setup = blank::prepare(&machine, setup, user).await?;
+    let mut setup = blank::prepare(&machine, setup, Cluster::Existing, user).await?;
     // The cluster closes a connection that has waited for an answer or for apt.
     if may_take_long {
         greeted = greet(&target).await?;

@@ -7,6 +7,7 @@ use super::new_node::{start_first, write_client};
 use super::take_over::{Choice, Remembered};
 use super::{Options, Started, blank, open_port::OpenPort, own_address};
 use crate::User;
+use crate::vip::precheck::Cluster;
 use client::joined::Restored;
 use hosts::trust::{KeyName, Proof};
 use hosts::{FormatLevel, Projection, Role};
@@ -96,7 +97,7 @@ async fn restore_on(
     for line in lines {
         user.note(&line);
     }
-    let setup = &blank::prepare(machine, setup, user).await?;
+    let setup = &blank::prepare(machine, setup, Cluster::Existing, user).await?;
     let name = &restore.config().name;
     let choice = Choice::among(
         &remembered,

@@ -12,7 +12,7 @@ use crate::User;
 use crate::config::{NO_SITE, Setting};
 use crate::resolver::pinning;
 use crate::system::{Service, apt};
-use crate::vip::UsersKeepalived;
+use crate::vip::{UsersKeepalived, precheck};
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -156,6 +156,10 @@ impl Choice {
             for vip in &offer.addresses {
                 if let Some(keepalived) = UsersKeepalived::in_use(vip.address, service) {
                     consequence += &format!("{}\n", keepalived.consequence(vip.address));
+                }
+                if let Some(problem) = precheck::listening_problem(vip.address) {
+                    consequence +=
+                        &format!("{problem}: correct that in another terminal now, or later.\n");
                 }
             }
             let mut text = offer.text() + &consequence;

@@ -6,6 +6,7 @@ use crate::User;
 use crate::lan::EarlyProbe;
 use crate::system::apt;
 use crate::vip::UsersKeepalived;
+use crate::vip::precheck::{self, Cluster};
 use reports::failure::{Exit, Failure, reasons};
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -46,6 +47,21 @@ pub(super) fn early_probe(machine: &Machine) -> EarlyProbe {
         return EarlyProbe::default();
     }
     EarlyProbe::begin(&machine.config, None)
+}
+
+/// Fails if `vip add` would refuse `address` for a reason that shows without a node. It changes nothing.
+pub(super) async fn check_usable(
+    machine: &Machine,
+    address: Ipv4Addr,
+    cluster: Cluster,
+    user: &impl User,
+) -> Result<(), Failure> {
+    crate::vip::check_place(address)?;
+    if present(machine)?.contains(&address) {
+        return Ok(());
+    }
+    let _spinner = user.spinner("testing the virtual IP");
+    precheck::check(address, cluster, machine.service).await
 }
 
 /// Fails if a keepalived of the user has `address`, and cannot or may not be replaced. It changes nothing.

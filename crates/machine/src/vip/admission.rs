@@ -14,7 +14,7 @@ use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use resolving::lan::{DEVICE_PORT, LanProbe};
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -33,6 +33,12 @@ pub(super) fn check_outside_pool(
         )),
         None => Ok(()),
     }
+}
+
+/// The failure for an address that this machine has, and does not share.
+pub(super) fn own_address(ip: IpAddr) -> Failure {
+    let message = format!("{ip} is an address of this machine");
+    Failure::of(reasons::VIP_IN_USE, message)
 }
 
 fn in_use(address: Ipv4Addr, by: &str) -> Failure {
@@ -185,60 +191,71 @@ pub(super) fn neighbour(ip: IpAddr, interface: &str) -> Option<String> {
 
 const DISCARD_PORT: u16 = 9;
 
-/// Checks that the resolver answers at the machine's `own` address, and at the new one.
-pub(super) fn try_resolver(
-    new: &Vip,
-    own: Ipv4Addr,
-    is_here: bool,
-    resolver: Option<&Resolver>,
-) -> Result<(), Failure> {
-    // From the own address: a resolver that replies from another address would otherwise pass.
-    let ask = |ip: Ipv4Addr| super::ask((ip, 53).into(), Some(own.into()), new.pihole);
-    let silent = |ip, remedy: &str| {
-        let name = Kind::of(resolver);
-        Failure::of(
-            reasons::VIP,
-            format!("{name} does not answer at {ip}, and nothing was changed"),
-        )
-        .hint(remedy)
-    };
-    let start = match resolver.is_some_and(Resolver::has_own_network) {
-        true => &format!("{PUBLISH}, and let it answer all networks"),
-        false => {
-            "start a resolver that answers the devices at that address, and refuses none of them"
-        }
-    };
-    let beside_resolved = unbound_beside_resolved(resolver, new, own);
-    if ask(own).is_err() {
-        if let Some(remedy) = &beside_resolved {
-            return Err(silent(
-                own,
-                &format!("{remedy}, restart it, and run the command again"),
-            ));
-        }
-        let opening = in_one_thread(async { Ok(opening_remedy(resolver, own).await) })?;
-        return Err(silent(own, opening.as_deref().unwrap_or(start)));
-    }
-    let answer = match is_here {
-        true => ask(new.address),
-        false => on_trial(new, &|| ask(new.address))?,
-    };
-    let remedy = beside_resolved.unwrap_or_else(|| listening_remedy(resolver, new.address.into()));
-    answer.map_err(|_| {
-        silent(
-            new.address,
-            &format!("{remedy}, restart it, and run the command again"),
-        )
-    })
+/// Asks the resolver at the addresses at which devices will.
+pub(super) struct Trial<'a> {
+    pub(super) address: Ipv4Addr,
+    pub(super) ipv6: Option<Ipv6Addr>,
+    pub(super) interface: &'a str,
+    /// The address of the machine in that network.
+    pub(super) own: Ipv4Addr,
+    pub(super) resolver: Option<&'a Resolver>,
 }
 
+impl Trial<'_> {
+    /// Checks that the resolver answers at the machine's own address.
+    pub(super) fn at_own_address(&self) -> Result<(), Failure> {
+        let Self { own, resolver, .. } = *self;
+        if self.ask(own).is_ok() {
+            return Ok(());
+        }
+        if let Some(remedy) = unbound_beside_resolved(self) {
+            return Err(self.silent(own, format!("{remedy}, {RESTART}")));
+        }
+        let opening = in_one_thread(async { Ok(opening_remedy(resolver, own).await) })?;
+        let start = if resolver.is_some_and(Resolver::has_own_network) {
+            format!("{PUBLISH}, and let it answer all networks")
+        } else {
+            "start a resolver that answers the devices at that address, and refuses none of them"
+                .to_owned()
+        };
+        Err(self.silent(own, opening.unwrap_or(start)))
+    }
+
+    /// Checks that it answers at the new one. Unless that `is_here`, the machine gets it for a moment.
+    pub(super) fn at_new_address(&self, is_here: bool) -> Result<(), Failure> {
+        let answer = if is_here {
+            self.ask(self.address)
+        } else {
+            on_trial(self, &|| self.ask(self.address))?
+        };
+        answer.map_err(|_| {
+            let remedy = unbound_beside_resolved(self)
+                .unwrap_or_else(|| listening_remedy(self.resolver, self.address.into()));
+            self.silent(self.address, format!("{remedy}, {RESTART}"))
+        })
+    }
+
+    /// Asks from the own address: a resolver that replies from another address would otherwise pass.
+    fn ask(&self, ip: Ipv4Addr) -> Result<(), Failure> {
+        let is_pihole = self
+            .resolver
+            .is_some_and(|resolver| resolver.kind.profile().is_pihole);
+        super::ask((ip, 53).into(), Some(self.own.into()), is_pihole)
+    }
+
+    fn silent(&self, ip: Ipv4Addr, remedy: String) -> Failure {
+        let name = Kind::of(self.resolver);
+        let message = format!("{name} does not answer at {ip}, and nothing was changed");
+        Failure::of(reasons::VIP, message).hint(remedy)
+    }
+}
+
+const RESTART: &str = "restart it, and run the command again";
+
 /// The settings for an Unbound that cannot listen at all addresses, because systemd-resolved has port 53 of 127.0.0.53.
-fn unbound_beside_resolved(
-    resolver: Option<&Resolver>,
-    new: &Vip,
-    own: Ipv4Addr,
-) -> Option<String> {
-    let resolver = resolver?;
+fn unbound_beside_resolved(new: &Trial<'_>) -> Option<String> {
+    let resolver = new.resolver?;
+    let own = new.own;
     if resolver.kind.profile().syntax != SettingsSyntax::Unbound || resolver.has_own_network() {
         return None;
     }
@@ -248,8 +265,8 @@ fn unbound_beside_resolved(
     }
 
     let mut lines = vec!["`ip-freebind: yes`".to_owned()];
-    let fixed = [Ipv4Addr::LOCALHOST, own].map(IpAddr::V4);
-    for ip in fixed.into_iter().chain(new.addresses()) {
+    let fixed = [Ipv4Addr::LOCALHOST, own, new.address].map(IpAddr::V4);
+    for ip in fixed.into_iter().chain(new.ipv6.map(IpAddr::V6)) {
         lines.push(format!("`interface: {ip}`"));
     }
     let length = Interfaces::list().prefix_length(own)?;
@@ -318,9 +335,9 @@ fn listening_remedy(resolver: Option<&Resolver>, ip: IpAddr) -> String {
 
 /// Runs `test` while the interface has the address, without answering ARP for it: another machine may hold it.
 fn on_trial<T>(
-    Vip {
+    Trial {
         address, interface, ..
-    }: &Vip,
+    }: &Trial<'_>,
     test: &dyn Fn() -> T,
 ) -> Result<T, Failure> {
     let path = format!("/proc/sys/net/ipv4/conf/{interface}/arp_ignore");

@@ -5,6 +5,7 @@ mod steps;
 pub(in crate::resolver) use steps::further_zones;
 
 use super::{Adapter, Profile};
+use crate::resolver::Kind;
 use crate::resolver::container::table::lacks_directory;
 use crate::resolver::editors::unbound::{PROGRAM, conf, mounted};
 use crate::resolver::facts::{Facts, Installation};
@@ -35,6 +36,8 @@ pub(crate) struct UnboundFacts {
     /// Whether the main file includes the file of this command.
     pub(crate) reads_our_file: bool,
     pub(crate) control: conf::Control,
+    /// See [`Resolver::needs_interface_automatic`].
+    pub(crate) needs_interface_automatic: bool,
     /// The domains for which the user has a zone.
     pub(crate) own_zones: Vec<String>,
     /// The upstream servers.
@@ -116,6 +119,7 @@ impl Adapter for Unbound {
                 has_main_file: true,
                 reads_our_file: mounted.includes_file(),
                 control: conf::control(|name| options.values(name)),
+                needs_interface_automatic: false,
                 own_zones,
                 forwarders,
                 mounted: Some(mounted),
@@ -127,6 +131,7 @@ impl Adapter for Unbound {
                 reads_our_file: conf::has_main_include()
                     || conf::includes_our_file(&text(main_file)),
                 control: conf::control(conf::option),
+                needs_interface_automatic: resolver.needs_interface_automatic(),
                 own_zones,
                 forwarders,
                 mounted: None,
@@ -164,6 +169,7 @@ impl Adapter for Unbound {
             planner.unbound_short_names();
         }
         steps::loop_marker(planner);
+        steps::interface_automatic(planner);
         planner.note_own_upstream();
         planner.resolver_table(only_zones);
         planner.remove_earlier_dnsmasq();
@@ -189,6 +195,18 @@ impl Adapter for Unbound {
 
     fn restart(&self, service: Service) -> Result<(), Failure> {
         service.tell("restart", PROGRAM)
+    }
+}
+
+impl Resolver {
+    /// Whether it is an Unbound on the machine that gets `interface-automatic` with its first connection.
+    pub(crate) fn needs_interface_automatic(&self) -> bool {
+        let is_native_unbound = self.kind == Kind::Unbound && self.container.is_none();
+        if !is_native_unbound || Path::new(conf::FILE).exists() {
+            return false;
+        }
+        let is_ipv6_port_free = !Process::own().text("net/udp6").contains(":0035 ");
+        conf::lacks_interface_automatic(conf::option, is_ipv6_port_free)
     }
 }
 

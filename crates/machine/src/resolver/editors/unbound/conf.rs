@@ -121,6 +121,45 @@ pub(crate) fn address(option: impl Fn(&str) -> Vec<String>) -> SocketAddr {
     best.unwrap_or((Ipv4Addr::LOCALHOST, port).into())
 }
 
+/// Whether Unbound would reply to a query at a virtual IP from another address, and `interface-automatic` cures that
+/// without harm. That option replaces all `interface` lines, and also opens the port for IPv6 (unbound.conf(5)).
+pub(crate) fn lacks_interface_automatic(
+    option: impl Fn(&str) -> Vec<String>,
+    is_ipv6_port_free: bool,
+) -> bool {
+    let interfaces = option("interface");
+    let mut listed = Vec::new();
+    for interface in &interfaces {
+        match interface.trim_end_matches("@53").parse::<IpAddr>() {
+            Ok(ip) if ip.is_unspecified() => listed.push(ip),
+            _ => return false,
+        }
+    }
+    let has = |name: &str, value: &str| option(name).last().is_some_and(|last| last == value);
+    if !listed.iter().any(IpAddr::is_ipv4)
+        || !has("interface-automatic", "no")
+        || !has("port", "53")
+    {
+        return false;
+    }
+    let related = [
+        "interface-automatic-ports",
+        "interface-action",
+        "interface-view",
+        "interface-tag",
+    ];
+    if related.into_iter().any(|name| !option(name).is_empty()) {
+        return false;
+    }
+
+    if listed.iter().any(IpAddr::is_ipv6) || has("do-ip6", "no") {
+        return true;
+    }
+    let is_ipv6_network =
+        |word: &String| word.contains(':') && !["::1", "::1/128"].contains(&word.as_str());
+    is_ipv6_port_free && !option("access-control").iter().any(is_ipv6_network)
+}
+
 /// What the settings say about the control interface.
 pub(crate) fn control(option: impl Fn(&str) -> Vec<String>) -> Control {
     let interfaces = option("control-interface");
@@ -243,6 +282,41 @@ pub(crate) fn remove_copies() -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn interface_automatic_is_added_only_where_it_admits_and_loses_no_client() {
+        for (settings, is_ipv6_port_free, expected) in [
+            ("interface=0.0.0.0 access-control=10.0.0.0/8", true, true),
+            (
+                "interface=0.0.0.0@53 interface=::0 access-control=::/0",
+                false,
+                true,
+            ),
+            (
+                "interface=0.0.0.0 do-ip6=no access-control=::/0",
+                false,
+                true,
+            ),
+            ("interface=0.0.0.0 access-control=::/0", true, false),
+            ("interface=0.0.0.0", false, false),
+            ("interface=0.0.0.0 interface=0.0.0.0@853", true, false),
+            ("interface=0.0.0.0 interface=fd00::1", true, false),
+            ("interface=0.0.0.0 interface-action=0.0.0.0", true, false),
+            ("interface=0.0.0.0 interface-automatic=yes", true, false),
+            ("interface=0.0.0.0 port=5335", true, false),
+            ("interface=eth0", true, false),
+            ("", true, false),
+        ] {
+            let all = format!("port=53 interface-automatic=no {settings}");
+            let option = |name: &str| {
+                let pairs = all.split(' ').filter_map(|pair| pair.split_once('='));
+                let named = pairs.filter(|(key, _)| *key == name);
+                named.map(|(_, value)| value.to_owned()).collect()
+            };
+            let found = lacks_interface_automatic(option, is_ipv6_port_free);
+            assert_eq!(found, expected, "{settings}");
+        }
+    }
 
     #[test]
     fn a_line_comes_and_goes_with_its_comment_whatever_an_earlier_version_has_left() {

@@ -150,6 +150,16 @@ pub(super) fn loop_marker(planner: &mut Planner<'_>) {
     }
 }
 
+/// With `interface: 0.0.0.0` alone, Unbound replies from the main address of the machine, and devices drop that reply.
+pub(super) fn interface_automatic(planner: &mut Planner<'_>) {
+    if planner.facts.installation.unbound.needs_interface_automatic {
+        planner.step(Step::Unbound {
+            text: "\nserver:\n    interface-automatic: yes\n".to_owned(),
+            what: "interface-automatic: yes, so that it can answer at a virtual IP".to_owned(),
+        });
+    }
+}
+
 /// Unbound transfers each zone of the node's DNS port.
 pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), Failure> {
     let facts = planner.facts;
