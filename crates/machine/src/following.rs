@@ -494,4 +494,4 @@ fn no_service() -> Failure {
 }
 
 const CURRENT_TIME: Duration = Duration::from_secs(30);
-const PAUSE: Duration = Duration::from_millis(250);
+const PAUSE: Duration = Duration::from_millis(100);

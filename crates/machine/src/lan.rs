@@ -134,6 +134,7 @@ async fn ask(
     let judgement = status.judgement();
 
     user.note("Asking the network which DNS servers devices get.");
+    let spinner = user.spinner("waiting for DHCP servers and routers");
     // Chosen first, so that a new host reaches all resolvers during the probe.
     let sample = Sample::choose(client, status).await?;
     let mut interrupt = Interrupt::watch();
@@ -152,6 +153,7 @@ async fn ask(
             .unwrap_or_default(),
         age_seconds: None,
     };
+    drop(spinner);
 
     if target.is_own_link
         && let Err(Failure { message, .. }) = client.report_announced_dns(announced.clone()).await

@@ -232,7 +232,7 @@ impl Settings {
                     break;
                 }
             }
-            tokio::time::sleep(Duration::from_millis(300)).await;
+            tokio::time::sleep(Duration::from_millis(100)).await;
         }
         false
     }

@@ -75,6 +75,7 @@ pub(crate) async fn offer(
     }
     let node = OwnNode::find()?;
     if node.service.is_some() {
+        let _spinner = user.spinner("waiting for the names of the cluster");
         until_published(config, client).await;
     }
     if is_ordered {
@@ -86,7 +87,9 @@ pub(crate) async fn offer(
         inherited_upstream: inherited.unwrap_or_default().to_vec(),
         ..Connect::default()
     };
+    let spinner = user.spinner("examining the resolver");
     let plan = make_plan(&node, resolver, &arguments, &[]).await?;
+    drop(spinner);
     let mut report = plan.report();
     if !is_ordered {
         if plan.obstacle.is_some() {
@@ -119,8 +122,10 @@ pub(crate) async fn offer(
         |note: &String| Some(note) == plan.left_to_user.as_ref() || plan.details.contains(note);
     report.notes.retain(|note| !is_elsewhere(note));
     report.summary().lines().for_each(|line| user.note(line));
+    let spinner = user.spinner("restarting the resolver and the node");
     let short_names = ShortNameCheck::begin().await;
     let applied = apply(&node, &plan, &arguments).await?;
+    drop(spinner);
     short_names.warn(user).await;
     let planned_notes = plan.report().notes;
     for note in &applied.notes {

@@ -144,9 +144,11 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     }
 
     // Another machine may have left during the question.
-    let _leaving = match is_guarded {
-        true => vip::refuse_last(&directory, service).await?,
-        false => None,
+    let _leaving = if is_guarded {
+        let _spinner = user.spinner("checking that devices keep their DNS");
+        vip::refuse_last(&directory, service).await?
+    } else {
+        None
     };
     // Only this node has the keys of the routers.
     for router in routers {
@@ -172,6 +174,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     if let Place::Member(mut client, own) = place {
         let names = due_before_stop.take();
         let mut attempt = async |is_confirmed| {
+            let _spinner = user.spinner("leaving the cluster");
             let mut removal = async || remove(&mut client, &own, is_confirmed).await;
             match names {
                 Some(names) => names::hand_over_before(removal, names, user).await,
@@ -198,20 +201,24 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     if let Some(names) = due_before_stop {
         names.hand_over().await.map_err(not_kept)?;
     }
+    if let Some(service) = service
+        && service.unschedule_backup()?
+    {
+        let advice = if is_last {
+            ""
+        } else {
+            ": run `router-hosts backup schedule DIR` on another machine"
+        };
+        user.note(&format!(
+            "the daily backup of this machine is removed{advice}"
+        ));
+    }
+    let spinner = user.spinner("stopping the node");
     if let Some(service) = service {
-        if service.unschedule_backup()? {
-            let advice = if is_last {
-                ""
-            } else {
-                ": run `router-hosts backup schedule DIR` on another machine"
-            };
-            user.note(&format!(
-                "the daily backup of this machine is removed{advice}"
-            ));
-        }
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
+    drop(spinner);
     let mut saved_changes = None;
     if keeps_changes {
         saved_changes = node.save_changes_alone().map_err(unsaved)?;
@@ -246,7 +253,10 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     // The container of the node may be stopped.
     let in_image = (is_image() && directory == system_directory()).then_some(Service::Image);
     if let Some(service) = manager.or(in_image) {
-        match resolver::disconnect(service).await {
+        let spinner = user.spinner("disconnecting the resolver");
+        let disconnected = resolver::disconnect(service).await;
+        drop(spinner);
+        match disconnected {
             Ok(left) => left.iter().for_each(|text| user.warn(text)),
             Err(Failure { message, .. }) => {
                 user.warn(&format!("the settings of `dns connect` stay: {message}"))

@@ -28,7 +28,7 @@ const ADMISSION_TIME: Duration = Duration::from_secs(3);
 pub(super) const STOP_TIME: Duration = Duration::from_secs(60);
 
 /// Pause between two attempts.
-const PAUSE: Duration = Duration::from_secs(1);
+const PAUSE: Duration = Duration::from_millis(250);
 
 /// Creates an invitation for the next node. Without one, the setup is complete all the same.
 pub(super) async fn next_invitation(
@@ -73,6 +73,7 @@ pub(super) async fn add_third_vote(
     user: &impl User,
 ) -> Result<FolderTest, Failure> {
     user.note("waiting until both nodes have tested the tiebreaker folder, about 15 s");
+    let _spinner = user.spinner("testing the tiebreaker");
     let add = async || connect(files)?.add_third_vote(&[]).await;
     repeat(VOTE_TIME, add).await.map_err(|failure| {
         failure.hint(

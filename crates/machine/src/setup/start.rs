@@ -60,6 +60,7 @@ pub(super) async fn start(
     user: &impl User,
 ) -> Result<Started, Failure> {
     if let Some(service) = machine.service {
+        let _spinner = user.spinner("starting the node");
         service.start()?;
         check_start(async || is_open(&config.listen).await).await?;
     }

@@ -357,7 +357,7 @@ impl Choice {
             let words = add_address(machine, vip);
             // The old machine or the member has had all these addresses.
             let own_words = [words.as_slice(), &["--yes".to_owned()]].concat();
-            if is_unfit || install.is_some() || !run(machine, &own_words, user) {
+            if is_unfit || install.is_some() || !run(machine, &own_words, ADDING, user) {
                 missing.push(format!("`{}`", line(&words)));
             }
         }
@@ -367,7 +367,7 @@ impl Choice {
                     "When the node runs, schedule its backups:\n  {}",
                     line(&words)
                 ));
-            } else if !run(machine, &words, user) {
+            } else if !run(machine, &words, "scheduling the backup", user) {
                 missing.push(format!("`{}`", line(&words)));
             }
         }
@@ -411,7 +411,7 @@ pub(super) async fn share(
 
     pinning::pin_if_at_risk(user).await;
     pinning::refuse_loop(&format!("run `{}`", line(&words))).await?;
-    let is_added = run(machine, &words, user);
+    let is_added = run(machine, &words, ADDING, user);
     if is_added && known.is_none() && status.nodes.len() > 1 {
         user.note(&format!(
             "On the other machines of this network, run:\n  {}",
@@ -434,6 +434,8 @@ async fn until_settled(machine: &Machine) {
 fn missing_package(offer: &Offer) -> Option<String> {
     (!offer.addresses.is_empty() && keepalived().is_none()).then(crate::vip::install_command)
 }
+
+const ADDING: &str = "testing and adding the virtual IP";
 
 const QUESTION: &str = "Set these up here?";
 
@@ -499,10 +501,10 @@ fn line(words: &[String]) -> String {
     user_command::spelled(&format!("router-hosts {}", words.join(" ")))
 }
 
-/// Runs this program with `words`, shows its warnings and errors, and returns whether it has succeeded.
-fn run(machine: &Machine, words: &[String], user: &impl User) -> bool {
+/// Runs this program with `words` behind a spinner, shows its warnings and errors, and returns whether it has succeeded.
+fn run(machine: &Machine, words: &[String], label: &'static str, user: &impl User) -> bool {
     tracing::info!("running {}", line(words));
-    let spinner = user.spinner("setting up");
+    let spinner = user.spinner(label);
     // The variables of the user may name another cluster.
     let variables =
         env::vars_os().filter(|(key, _)| !key.to_string_lossy().starts_with("ROUTER_HOSTS_"));

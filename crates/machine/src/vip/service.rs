@@ -110,7 +110,7 @@ pub(super) async fn until_reported(settings: &Settings, address: Ipv4Addr) {
         && let Some((_, nodes)) = settings.cluster().await
         && nodes.iter().any(is_outdated)
     {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
