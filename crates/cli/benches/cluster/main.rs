@@ -18,6 +18,7 @@
 #[path = "../../src/allocator.rs"]
 mod allocator;
 mod channel;
+mod commands;
 mod deleted;
 mod dns_port;
 mod elections;
@@ -37,13 +38,14 @@ mod writing;
 
 type Section = (&'static str, fn());
 
-const SECTIONS: [Section; 21] = [
+const SECTIONS: [Section; 22] = [
     ("load", reading::load),
     ("turns", writing::at_leader),
     ("followers", writing::at_followers),
     ("full", writing::with_many_hosts),
     ("records", large::records),
     ("import", large::import),
+    ("commands", commands::commands),
     ("publish", large::publish),
     ("session", session::finish),
     ("watch", watching::watch),

@@ -22,6 +22,8 @@ pub(crate) fn earlier_programs() -> Vec<PathBuf> {
     paths.iter().flat_map(env::split_paths).collect()
 }
 
+const READY_FILE: &str = "ready.json";
+
 /// A cluster; dropping it stops the nodes.
 pub(crate) struct Ours {
     dev: Dev,
@@ -69,7 +71,9 @@ impl Ours {
         let mut command = Command::new(&program);
         command
             .args(["dev", "--nodes", nodes, "--dir"])
-            .arg(dir.path().join("c"));
+            .arg(dir.path().join("c"))
+            .arg("--ready-file")
+            .arg(dir.path().join(READY_FILE));
         let dev = Dev::start(command.stderr(Stdio::null())).expect("dev ended early");
         Self { dev, dir, program }
     }
@@ -82,6 +86,11 @@ impl Ours {
     /// A path for a temporary file, beside that directory.
     pub(crate) fn scratch(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
+    }
+
+    /// The content of the `--ready-file` of `dev`.
+    pub(crate) fn addresses(&self) -> Value {
+        serde_json::from_slice(&fs::read(self.scratch(READY_FILE)).unwrap()).unwrap()
     }
 
     /// A `router-hosts` command for this cluster, with JSON output.

@@ -106,16 +106,26 @@ fn written(ours: &Ours) -> Vec<u64> {
     Ours::NODES.into_iter().map(of).collect()
 }
 
-fn processor(ours: &Ours) -> [Duration; 3] {
+pub(crate) fn processor(ours: &Ours) -> [Duration; 3] {
     Ours::NODES.map(|node| processor_time(&ours.process(node)))
 }
 
 /// The processor time of a process, in steps of 10 ms.
 pub(crate) fn processor_time(process: &str) -> Duration {
+    user_and_system_time(process, 14)
+}
+
+/// The same for all children that this process has waited for.
+pub(crate) fn children_time() -> Duration {
+    user_and_system_time("self", 16)
+}
+
+/// The sum of this field of proc_pid_stat(5) and the next one.
+fn user_and_system_time(process: &str, field: usize) -> Duration {
     let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
-    // Fields 14 and 15 of proc_pid_stat(5), counted after the program's name, which may contain spaces.
+    // Field 2 is the program's name, which may contain spaces.
     let after = stat.rsplit_once(") ").unwrap().1;
-    let ticks = after.split(' ').skip(11).take(2);
+    let ticks = after.split(' ').skip(field - 3).take(2);
     Duration::from_millis(ticks.map(|it| 10 * it.parse::<u64>().unwrap()).sum())
 }
 
