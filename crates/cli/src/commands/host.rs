@@ -102,9 +102,9 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
     let mut rows = client.list_hosts(&listing).await?.value;
     let wildcards = wildcard::matching(terms.as_ref(), view, client).await?;
     if !wildcards.is_empty() {
-        // A node counts only hosts, so it cannot select the page.
-        if limit.is_some() || offset.is_some() {
-            listing.limit = None;
+        // A node counts only hosts, so it cannot select the page. Wildcards only move hosts to later pages.
+        if let Some(offset) = offset {
+            listing.limit = limit.map(|limit| limit.saturating_add(offset));
             listing.offset = None;
             rows = client.list_hosts(&listing).await?.value;
         }
