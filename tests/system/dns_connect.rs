@@ -224,6 +224,13 @@ fn a_setup_reloads_systemd_once_before_it_starts_the_services() {
         machine.run("grep -E '^(enable|daemon-reload|restart router-hosts-root)' /run/calls"),
         "enable --no-reload router-hosts-root\nenable --no-reload router-hosts\ndaemon-reload\nrestart router-hosts-root\n"
     );
+
+    machine.run("rm /run/calls; PATH=/run/noting:$PATH router-hosts cluster leave --yes");
+    assert_eq!(
+        machine.run("grep -E '^(disable|daemon-reload|stop router-hosts)' /run/calls"),
+        "disable --no-reload router-hosts\nstop router-hosts\ndisable --no-reload router-hosts-root\nstop router-hosts-root\n\
+         daemon-reload\n"
+    );
 }
 
 /// Starts a dnsmasq that does not read /etc/dnsmasq.d, so that it takes no lines.

@@ -190,7 +190,10 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
             }
         };
     }
-    for vip in vip::remove_all(&directory, service)? {
+    let spinner = user.spinner("handing over the virtual IPs");
+    let removed = vip::remove_all(&directory, service)?;
+    drop(spinner);
+    for vip in removed {
         user.note(&format!(
             "this machine shares {} no longer: `router-hosts vip list` on another machine shows who does",
             vip.address

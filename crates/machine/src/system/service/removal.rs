@@ -1,7 +1,7 @@
 //! Stops the service of a node: for a recovery, or when the node leaves. Leaving also removes the files of the setup.
 
 use super::{NODE, ROOT, Service, UNITS, find_unit, is_own_unit, unit, upgrade};
-use crate::system::{files, supervisor};
+use crate::system::{files, run, supervisor};
 use reports::failure::Failure;
 use std::path::Path;
 
@@ -42,11 +42,20 @@ impl Service {
     }
 
     fn disable_both(self) -> Result<(), Failure> {
-        self.disable(NODE)?;
+        self.disable_without_reload(NODE)?;
         if self.knows(ROOT) {
-            self.disable(ROOT)?;
+            self.disable_without_reload(ROOT)?;
         }
         Ok(())
+    }
+
+    /// [`remove_units`] has systemd read its units once for both services.
+    fn disable_without_reload(self, name: &str) -> Result<(), Failure> {
+        if self != Self::Systemd {
+            return self.disable(name);
+        }
+        run(&["systemctl", "disable", "--no-reload", name])?;
+        self.tell("stop", name)
     }
 
     fn knows(self, name: &str) -> bool {
