@@ -160,6 +160,14 @@ fn is_healthy(host: &Host, program: &str) {
     ));
 }
 
+/// The status has no warning about a file that the node cannot read.
+#[track_caller]
+fn reads_all_files(host: &Host) {
+    let status = host.run("router-hosts status -f json");
+    assert!(!status.contains("FOLLOW_INCOMPLETE"), "{status}");
+    assert!(!status.contains("cannot be read"), "{status}");
+}
+
 #[track_caller]
 fn has_reservation(host: &Host) {
     host.until(&format!(
@@ -186,6 +194,7 @@ fn is_as_before(switch: &Switch, host: &Host, lines: &[&str]) {
 fn the_package_connects_pi_hole_as_the_guide_says() {
     let (switch, hosts) = household();
     let [attic, cellar] = &hosts;
+    cellar.close_project();
     follow("### With the package", &hosts, ".");
     add_records(attic, "router-hosts");
     for server in [&attic.address, &cellar.address, VIP] {

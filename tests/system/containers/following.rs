@@ -2,7 +2,8 @@
 
 use super::host::{Host, PROJECT};
 use super::{
-    DHCP, IN_IMAGE, NODE_COMPOSE, OWN_LINE, answers, lan, own_compose, pihole_toml, with_pihole,
+    DHCP, IN_IMAGE, NODE_COMPOSE, OWN_LINE, answers, lan, own_compose, pihole_toml,
+    reads_all_files, with_pihole,
 };
 use crate::support::Switch;
 
@@ -10,7 +11,13 @@ use crate::support::Switch;
 fn the_lines_and_hosts_of_a_pi_hole_in_a_container_are_followed() {
     let switch = lan();
     let lease = "dhcp-host=02:00:00:00:00:21,192.168.1.20,printer";
-    let host = with_pihole(&switch, 11, "attic", &[OWN_LINE, DHCP, lease]);
+    let host = with_pihole(
+        &switch,
+        11,
+        "attic",
+        &[OWN_LINE, DHCP, lease, "cname=files.lan,old.lan"],
+    );
+    host.close_project();
     host.run(
         "router-hosts cluster init --no-connect; router-hosts dns connect --apply --entries leave
         sed -i '1i follow.resolver = true' /etc/router-hosts/node.toml; systemctl restart router-hosts",
@@ -20,9 +27,16 @@ fn the_lines_and_hosts_of_a_pi_hole_in_a_container_are_followed() {
             "router-hosts export -f json | tr -d ' \n' | tee /dev/stderr | grep '{pattern}'"
         ));
     };
-    for pattern in ["old.lan", "\\*.home.example.org", "02:00:00:00:00:21"] {
+    for pattern in [
+        "old.lan",
+        "files.lan",
+        "\\*.home.example.org",
+        "02:00:00:00:00:21",
+    ] {
         followed(pattern);
     }
+    host.denies_node(&format!("read:{PROJECT}/etc-pihole/router-hosts/leases"));
+    reads_all_files(&host);
 
     host.in_project("sed -i 's/192.168.1.9/192.168.1.19/; s/192.168.1.5 old/192.168.1.15 old/' etc-pihole/pihole.toml");
     for address in ["192.168.1.19", "192.168.1.15"] {
@@ -30,12 +44,18 @@ fn the_lines_and_hosts_of_a_pi_hole_in_a_container_are_followed() {
     }
     answers(&switch, &host.address, "a.home.example.org", "192.168.1.19");
     answers(&switch, &host.address, "old.lan", "192.168.1.15");
+
+    host.in_project("sed -i 's/cname=files.lan/cname=media.lan/' etc-pihole/pihole.toml");
+    followed("media.lan");
+    let rows = host.run("router-hosts export -f json");
+    assert!(!rows.contains("files.lan"), "{rows}");
 }
 
 #[test]
 fn the_job_restarts_the_container_for_an_entry_in_an_included_file() {
     let switch = lan();
     let host = with_included_file(&switch);
+    host.close_project();
     host.run("router-hosts cluster init --entries follow");
     host.until("router-hosts host get tv.lan -f json | grep resolver:movable");
 

@@ -11,7 +11,7 @@ use test_support::needs;
 use crate::support::Switch;
 use crate::support::namespaces::Machine;
 
-/// The directory of the user's compose file. The unit of the node hides /home.
+/// The directory of the user's compose file.
 pub(super) const PROJECT: &str = "/run/disk/pihole";
 
 pub(super) struct Host {
@@ -75,6 +75,11 @@ impl Host {
             {shared}/engine {shared}; mkdir -p {PROJECT}; docker tag router-hosts:{version} {image}:{version}"
         ));
         host
+    }
+
+    /// Lets only root enter [`PROJECT`], as with a named volume or /root. The node then needs the root service for each path there.
+    pub(super) fn close_project(&self) {
+        self.run(&format!("chmod 700 {PROJECT}"));
     }
 
     /// Writes a file, with a path relative to [`PROJECT`].

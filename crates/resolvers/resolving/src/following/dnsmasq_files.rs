@@ -12,7 +12,7 @@ use dnsmasq::{Key, Line, OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings, Swit
 use entries::{Marks, SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use findings::faults::following::FollowFault;
 use following::{EntryList, Location};
-use publish::container::{Container, UNMOUNTED};
+use publish::container::{Delivery, UNMOUNTED};
 use publish::resolver_settings::{
     self, PID_DIRECTORY, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, pid_files, start_time,
 };
@@ -28,7 +28,8 @@ use crate::sharing::MarkerReader;
 pub(super) struct DnsmasqFiles {
     /// The directory with `etc` and `var`.
     pub(super) root: PathBuf,
-    pub(super) container: Option<Container>,
+    /// Its paths must be those that the root service finds: a copy stands for its original.
+    pub(super) container: Option<Delivery>,
     /// That of the machine.
     pub(super) host_name: String,
     /// That of the node. It can have lines of the user around the node's block.
@@ -489,6 +490,7 @@ const PATHS_MAX: usize = 512;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use publish::container::{Container, Originals};
 
     /// The texts of the hosts files below `root`; `None` if nothing has changed.
     fn hosts_texts(files: &mut DnsmasqFiles, options: &str) -> Option<String> {
@@ -587,7 +589,10 @@ mod tests {
             };
             let mut files = DnsmasqFiles {
                 root: "/".into(),
-                container: Some(container),
+                container: Some(Delivery {
+                    container,
+                    originals: Originals::default(),
+                }),
                 ..DnsmasqFiles::default()
             };
             files.walk(&arguments, true).gap

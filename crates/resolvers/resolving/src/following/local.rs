@@ -278,7 +278,7 @@ fn continues_wildcard(entry: &following::Entry, all: &[following::Entry]) -> boo
 fn dnsmasq_files(config: &Config, root: &Path, texts: Texts) -> DnsmasqFiles {
     DnsmasqFiles {
         root: root.to_owned(),
-        container: config.container().map(|own| own.container.clone()),
+        container: config.container().cloned(),
         host_name: rustix::system::uname().nodename().to_string_lossy().into(),
         hosts_file: config.hosts_path.clone(),
         own_paths: own_paths(config),
