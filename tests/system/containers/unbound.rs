@@ -3,7 +3,7 @@
 use test_support::needs;
 
 use super::host::Host;
-use super::{answers, is_healthy, lan};
+use super::{answers, is_healthy, lan, reads_all_files};
 
 const MAIN_FILE: &str = r#"server:
     interface: 0.0.0.0
@@ -23,7 +23,8 @@ forward-zone:
 const ENTRIES: &str = r#"local-data: "nas.lan. A 192.168.1.5"
 local-data-ptr: "192.168.1.5 nas.lan"
 local-zone: "apps.example.org." redirect
-local-data: "apps.example.org. A 10.0.0.8""#;
+local-data: "apps.example.org. A 10.0.0.8"
+include: /etc/unbound/own/sites/*/*.conf"#;
 
 const CONNECT: &str = "router-hosts dns connect --apply --entries read-only -f table";
 const FILES: &str = "find unbound | sort; cat unbound/unbound.conf unbound/own/names.conf";
@@ -36,6 +37,8 @@ fn unbound_is_connected_and_the_undo_restores_its_files() {
     let resolves = |question, answer| answers(&switch, &host.address, question, answer);
     host.write("unbound/unbound.conf", MAIN_FILE);
     host.write("unbound/own/names.conf", ENTRIES);
+    host.in_project("mkdir unbound/own/sites");
+    host.close_project();
     host.in_project(
         "install -D -t image/bin $(command -v unbound) $(command -v unbound-checkconf)
         for binary in image/bin/*; do ldd $binary; done | grep -o '/[^ ]*' | sort -u |
@@ -68,6 +71,7 @@ fn unbound_is_connected_and_the_undo_restores_its_files() {
         resolves("wiki.apps.example.org", "10.0.0.8");
         resolves("wiki.apps.lan", "10.0.0.9");
         is_healthy(&host, "router-hosts");
+        reads_all_files(&host);
         host.run(
             "router-hosts host delete tv.apps.example.org; router-hosts record delete '*.apps.lan' A",
         );

@@ -464,9 +464,9 @@ impl<'a> Reader<'a> {
     }
 
     fn matching_files(&mut self, pattern: &Path) {
-        if let Some(directory) = pattern.parent()
-            && !is_pattern(directory)
-        {
+        // The root service lets the node list this directory, even if nothing matches.
+        let mut above = pattern.ancestors().skip(1);
+        if let Some(directory) = above.find(|directory| !is_pattern(directory)) {
             let marks = &mut self.found.marks;
             if marks.len() < SETTINGS_FILES_MAX && marks.iter().all(|(other, _)| other != directory)
             {
