@@ -226,7 +226,7 @@ codes! {
     "Followed resolvers" {
         FollowIncomplete "FOLLOW_INCOMPLETE" Other
             "A file of a followed resolver is missing, unreadable or beyond a limit."
-            "The other resolvers keep the names that were changed or deleted there."
+            "The other resolvers keep the names that were changed or deleted there, and while such an edit waits, they get no new ones."
         FollowNotLoaded "FOLLOW_NOT_LOADED" Other
             "A file of a followed resolver has entries that the resolver has not loaded."
             "No resolver answers these edits yet."

@@ -230,7 +230,7 @@ impl FollowingFault {
         let (fact, remedy) = match &self.fault {
             FollowFault::Incomplete { path, why } => (
                 format!(
-                    "changed and deleted entries of {resolver} are not followed ({path}: {why})"
+                    "changed and deleted entries of {resolver} are not followed, and new ones may be held back ({path}: {why})"
                 ),
                 Remedy::by_hand("correct that file, or the option that names it"),
             ),

@@ -15,7 +15,7 @@ pub(super) const ROWS: &[Row] = &[
             )
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; changed and deleted entries of the resolver on n2 are not followed (/etc/names: it is missing): correct \
+        explanation: "all 3 nodes answer; changed and deleted entries of the resolver on n2 are not followed, and new ones may be held back (/etc/names: it is missing): correct \
             that file, or the option that names it",
         alarms: &[],
     },
