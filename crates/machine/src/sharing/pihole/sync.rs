@@ -9,10 +9,10 @@ use hosts::Mac;
 use pihole::{CNAME_RECORDS, DHCP_HOSTS, Document, HOSTS};
 use reports::failure::{Failure, reasons};
 
-/// Names the settings that keep a sync from erasing entries, if this Pi-hole has copies of those of another one.
+/// Warns that a sync erases entries, if this Pi-hole may have copies of those of another one.
 pub(crate) async fn note_sync(client: &mut Client, user: &impl User) {
     match has_copies_of_sync(client).await {
-        Ok(true) => user.note(&format!("{SYNC_NOTE}\n  {}", SYNC_SETTINGS.join("\n  "))),
+        Ok(true) => user.note(SYNC_NOTE),
         Ok(false) => {}
         // The next step reads the same files, and reports that.
         Err(failure) => tracing::info!(error = failure.message, "cannot look for a sync's copies"),
@@ -63,35 +63,6 @@ async fn has_copies_of_sync(client: &mut Client) -> Result<bool, Failure> {
     Ok(has_hosts || has_cnames || has_leases)
 }
 
-const SYNC_NOTE: &str = "This Pi-hole repeats names of the cluster. If nebula-sync copies them, it erases each name that you enter \
-    here. With these settings, it copies the blocking and the DNS settings, and no names. Keep your other exclusions \
-    (docs/guides/sync-tools.md):";
-
-/// Without `FULL_SYNC`, each switch of nebula-sync is off by default. That for DHCP is left to the user: it would start a second
-/// server with the same range.
-const SYNC_SETTINGS: [&str; 12] = [
-    "FULL_SYNC=false",
-    "RUN_GRAVITY=true",
-    "SYNC_GRAVITY_AD_LIST=true",
-    "SYNC_GRAVITY_AD_LIST_BY_GROUP=true",
-    "SYNC_GRAVITY_DOMAIN_LIST=true",
-    "SYNC_GRAVITY_DOMAIN_LIST_BY_GROUP=true",
-    "SYNC_GRAVITY_GROUP=true",
-    "SYNC_GRAVITY_CLIENT=true",
-    "SYNC_GRAVITY_CLIENT_BY_GROUP=true",
-    "SYNC_CONFIG_DNS=true",
-    "SYNC_CONFIG_DNS_EXCLUDE=hosts,cnameRecords",
-    "SYNC_CONFIG_DHCP_EXCLUDE=hosts",
-];
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_guide_has_the_printed_settings() {
-        let guide = include_str!("../../../../../docs/guides/sync-tools.md");
-        let block = format!("```text\n{}\n```", SYNC_SETTINGS.join("\n"));
-        assert!(guide.contains(&block), "{block}");
-    }
-}
+/// Two lists that were typed by hand can have a name in common, too, so the settings are only in the guide.
+const SYNC_NOTE: &str = "This Pi-hole repeats names of the cluster. If a tool such as nebula-sync copies them here, exclude them \
+    from the sync, or it erases the names that you enter here (docs/guides/sync-tools.md).";
