@@ -10,6 +10,7 @@ mod moving_in;
 mod obstacles;
 mod openwrt_entries;
 mod openwrt_secrets;
+mod own_answers;
 pub(crate) mod pihole;
 mod records;
 mod removal;

@@ -19,6 +19,12 @@ pub struct Names {
 }
 
 impl Names {
+    /// The names and aliases of all rows; for a wildcard, its domain.
+    pub fn hostnames(&self) -> Vec<hosts::Hostname> {
+        let names = self.rows.iter().flat_map(|row| row.names());
+        names.cloned().collect()
+    }
+
     /// Asks the cluster.
     pub async fn read(mut view: View, client: &mut Client) -> Result<Self, Failure> {
         let hosts_file = client.export_hosts(FileFormat::Hosts, view).await?;

@@ -451,7 +451,7 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
         ],
     );
     answers(&machine, "nuc.lan AAAA", "NOERROR");
-    // The user may still ask for the domain, although the empty answer then becomes NXDOMAIN.
+    // The user may still ask for the domain.
     has(
         &machine.run(&format!("{APPLY} --local lan")),
         &["local=/lan/"],

@@ -64,7 +64,7 @@ pub struct ResolverState {
     pub ignored_lines: Vec<Difference>,
     /// The names whose records dnsmasq answers only with the node.
     pub needing_node: NeedingNode,
-    /// What would make the fallback lines and the rebind exemptions of dnsmasq current.
+    /// What would make the derived lines of dnsmasq current.
     pub stale_lines: Changes,
     /// The private domains that lack their exemption from the DNSSEC validation of dnsmasq.
     pub lacking_trust_anchor: Vec<dns::Zone>,
@@ -264,7 +264,7 @@ impl ResolverState {
         }
     }
 
-    /// The stale fallback lines that are left to the user, as ends of sentences. A missing exemption shows in the answers.
+    /// The stale lines that are left to the user, as ends of sentences. A missing exemption shows in the answers.
     fn faults_of_lines(&self) -> Vec<String> {
         let mut faults = Vec::new();
         if self.renews_lines {
@@ -278,6 +278,11 @@ impl ResolverState {
         if let Some(names) = first_wildcards(&self.stale_lines.left_over()) {
             faults.push(format!(
                 "has an outdated fallback line for {names}, which can hide its own entries while router-hosts is stopped"
+            ));
+        }
+        for domain in &self.stale_lines.hiding {
+            faults.push(format!(
+                "has an outdated `local=/{domain}/`, which takes that domain from an `address=` line"
             ));
         }
         faults

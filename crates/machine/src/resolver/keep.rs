@@ -5,6 +5,7 @@
 //! cannot stand beside the node's, such as static leases, follow after the disconnection.
 
 pub(crate) mod added;
+mod domains;
 mod leases;
 mod pihole;
 mod zones;
@@ -23,7 +24,6 @@ use crate::system::own_node::{OwnNode, config_path};
 use client::export::Names;
 use client::keeping::{self, DnsmasqLayout, OwnSettings};
 use dns::ShortNames;
-use dns::domain_rules::{DomainRules, Route};
 use dns::routes::directives::is_helper;
 use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
@@ -229,16 +229,17 @@ impl Keeper {
             Destination::Unbound => resolver_export::Resolver::Unbound,
             _ => resolver_export::Resolver::Dnsmasq,
         };
+        let additions = Additions::read(&config_path())?;
+        let kept = names.hostnames();
         let mut export = keeping::missing_entries(names, format, own, user)?;
         export += &leases::container_lines(leases, format);
-        export += &self.domain_lines();
+        export += &domains::lines(&self.resolver, own.rules, &additions, &kept);
         if matches!(self.destination, Destination::Unbound) {
             if let Some(places) = &OwnNode::find()?.config.unbound {
                 export += &zones::completed_names(places, &export)?;
             }
             export = zones::fitted(&export, Path::new(unbound::CONFIG));
-            export +=
-                &zones::local_domains(Additions::read(&config_path())?.unbound_text(), &export);
+            export += &zones::local_domains(additions.unbound_text(), &export);
         }
         Ok(export)
     }
@@ -288,32 +289,6 @@ impl Keeper {
                 Target::Local | Target::Address(_) => true,
             }
         }))
-    }
-
-    /// The lines of dnsmasq that shape the answers in the local domains. `dns connect` may have added them.
-    fn domain_lines(&self) -> String {
-        let settings = &self.resolver.settings;
-        let mut lines = Vec::from_iter(settings.directives().map(ToString::to_string));
-        lines.retain(|line| DOMAIN_OPTIONS.iter().any(|option| line.starts_with(option)));
-
-        // The forwarding rules that came from the first resolver of the site. In a container, one may lead to the node instead.
-        let added = settings.only(|directive| {
-            directive
-                .place()
-                .is_some_and(|place| place.file.ends_with(CONNECT_FILE))
-        });
-        let mut routes = DomainRules::of(&added).routes;
-        routes.retain(|(_, route)| *route != Route::Local);
-        if self.resolver.container.is_none() {
-            lines.extend(
-                DomainRules {
-                    routes,
-                    ..DomainRules::default()
-                }
-                .lines(),
-            );
-        }
-        lines.into_iter().map(|line| line + "\n").collect()
     }
 
     /// The edits that add the names.
@@ -533,5 +508,3 @@ fn pause_follower() -> Result<Option<Pause>, Failure> {
 }
 
 const FILE_NAME: &str = "local-names.conf";
-
-const DOMAIN_OPTIONS: [&str; 4] = ["local=", "rebind-domain-ok=", "domain=", "expand-hosts"];

@@ -21,6 +21,7 @@ use dns::Zone;
 use dns::derived_lines::{
     Changes, exemption, missing_trust_anchors, trust_anchor, unused_exemptions,
 };
+use dns::local_domain;
 use dns::ways::private_zone_for;
 use dnsmasq::{Directive, PathOption, Target, Value};
 use hosts::{Hostname, Owner, RecordName};
@@ -109,6 +110,9 @@ impl Renewal {
         let mut removed = Vec::from_iter(unused.iter().map(exemption));
         removed.retain(|line| before.has_line(line));
         removed.extend(changes.removed.iter().map(ToString::to_string));
+        for domain in &changes.hiding {
+            removed.push(local_domain::added::line(domain));
+        }
         let mut added = Vec::from_iter(changes.exempted.iter().map(exemption));
         added.extend(changes.added.iter().map(ToString::to_string));
         added.extend(anchored.iter().map(trust_anchor));

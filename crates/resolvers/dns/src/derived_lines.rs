@@ -1,9 +1,10 @@
 //! The lines that a dnsmasq needs because of the records, and that it reads only at its start (ADR 79).
 //!
-//! These are the fallback lines of wildcards, and the exemptions from rebind protection and DNSSEC. The node, its job and
-//! `dns connect` all use these rules, so each change that the node reports is one that the other two make.
+//! These are the fallback lines of wildcards, the exemptions from rebind protection and DNSSEC, and a local domain that must
+//! give way. The node, its job and `dns connect` all use these rules, so each change that the node reports is one that the
+//! other two make.
 
-use crate::local_domain::{is_private, is_public, private_top};
+use crate::local_domain::{self, is_private, is_public, private_top};
 use crate::routes::{is_top_of_public_domain, name_and_parents};
 use crate::zone::{Zone, is_within};
 use dnsmasq::fallback::{ADDED_LINES_MAX, AddedLine, UserLines};
@@ -18,6 +19,8 @@ pub struct Changes {
     pub added: Vec<AddedLine>,
     /// The domains that lack their exemption.
     pub exempted: Vec<Zone>,
+    /// The domains whose `local=` line must go, because it hides an `address=` line of the user.
+    pub hiding: Vec<String>,
 }
 
 /// The first items of a list that has a limit.
@@ -37,6 +40,7 @@ impl Changes {
         removed: Vec::new(),
         added: Vec::new(),
         exempted: Vec::new(),
+        hiding: Vec::new(),
     };
 
     /// Compares the `settings` of the resolver with all `records` of the cluster. It answers those of its `owner` by
@@ -54,6 +58,7 @@ impl Changes {
         let mut asked = records.to_vec();
         asked.retain(|row| row.enabled && owner.is_none_or(|owner| !row.is_owned_by(owner)));
         changes.exempted = missing_exemptions(settings, &[], &asked).items;
+        changes.hiding = local_domain::added::hiding(settings);
         changes
     }
 
@@ -66,7 +71,7 @@ impl Changes {
         Self {
             removed,
             added,
-            exempted: Vec::new(),
+            ..Self::NONE
         }
     }
 
@@ -75,9 +80,9 @@ impl Changes {
         *self == Self::NONE
     }
 
-    /// Whether answers are dropped now, or a line is left over. The other changes matter only while the node is stopped.
+    /// Whether answers are dropped or hidden now, or a line is left over. The other changes matter only while the node is stopped.
     pub fn is_urgent(&self) -> bool {
-        !self.exempted.is_empty() || !self.left_over().is_empty()
+        !self.exempted.is_empty() || !self.hiding.is_empty() || !self.left_over().is_empty()
     }
 
     /// The domains whose wildcards lack a line.

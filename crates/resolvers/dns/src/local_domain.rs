@@ -4,6 +4,8 @@
 //! address goes upstream, and without the Internet a device waits 15 s for it. But the line also hides the names that
 //! another server has in the domain.
 
+pub mod added;
+
 use dnsmasq::{Rule, Settings};
 use hosts::{Hostname, sort};
 use std::net::{IpAddr, SocketAddr};
@@ -36,6 +38,9 @@ pub enum Safety {
         "musl, the C library of Alpine and OpenWrt, would no longer find {_0}, which has an `address=` line"
     )]
     Addressed(String),
+    /// `address=` for a parent domain, or for all names, answers its names. The line would deny them.
+    #[display("an `address=` line answers its names")]
+    Covered,
 }
 
 /// The most domains that are examined: each safe one is a line, and each other one a message.
@@ -59,6 +64,7 @@ pub fn examine<'a>(
             Some(None) => continue,
             Some(Some(server)) => Safety::Forwarded(server),
             None if !is_private(text) => Safety::Public,
+            None if added::is_covered(settings, text) => Safety::Covered,
             None => {
                 let overlaps = |one: &&Served| {
                     is_within(text, one.domain.as_str()) || is_within(one.domain.as_str(), text)
@@ -236,6 +242,12 @@ mod tests {
             found,
             [("lan".to_owned(), Safety::Addressed("nuc.lan".into()))]
         );
+    }
+
+    #[test]
+    fn a_domain_below_an_address_line_is_not_safe() {
+        let found = examined("address=/#/192.168.1.5", &[], "");
+        assert_eq!(found, [("lan".to_owned(), Safety::Covered)]);
     }
 
     #[test]

@@ -13,6 +13,7 @@
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
 //! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE`, which needs no relay |
 //! | the reverse name of a host with the address of a wildcard | `server=/NAME/PORT`, because a reload can drop that name |
+//! | of an `address=` line of the user below a `local=` of `dns connect` | `server=/NAME/`, so its other types are not denied |
 //! | with a `server=` rule of its own that leads elsewhere | none |
 //! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
 //!
@@ -29,7 +30,7 @@ mod reverse_names;
 pub use own_lines::{name_in_directive, name_in_route};
 
 use crate::compare::is_loopback;
-use crate::local_domain::{is_private, is_public};
+use crate::local_domain::{added, is_private, is_public};
 use crate::relay::Upstreams;
 use crate::short_names::ShortNames;
 use crate::zone::is_within;
@@ -182,6 +183,11 @@ impl Routes<'_> {
         }
         for domain in with_added_line {
             file.hide_added_line(domain, &with_fallback);
+        }
+        if let Some(settings) = self.settings
+            && self.local_hosts
+        {
+            file.add_denied_names(settings);
         }
         file.text
     }
@@ -375,6 +381,19 @@ impl<'a> File<'a> {
                     return;
                 }
             }
+        }
+    }
+
+    /// Adds the [`added::denied_patterns`] that have no line yet.
+    fn add_denied_names(&mut self, settings: &Settings) {
+        let rules = self
+            .text
+            .lines()
+            .filter_map(|line| line.strip_prefix("server=/"));
+        let routed = rules.filter_map(|rule| rule.split('/').next());
+        let denied = added::denied_patterns(settings, &added::domains(settings), routed);
+        for pattern in denied.iter().take(NAMES_MAX) {
+            self.line("", pattern, "", "");
         }
     }
 

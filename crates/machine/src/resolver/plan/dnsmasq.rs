@@ -1,7 +1,8 @@
 //! The steps for each resolver with a dnsmasq, in their order.
 
 use super::Planner;
-use dns::local_domain::{self, Safety};
+use crate::resolver::step::Step;
+use dns::local_domain::{self, Safety, added};
 use hosts::Hostname;
 use reports::failure::Failure;
 use std::net::SocketAddr;
@@ -67,8 +68,16 @@ impl Planner<'_> {
     /// `local=` for the domains of the arguments, and those for which it is safe. `server` is the node's DNS port.
     fn local_domains(&mut self, server: Option<SocketAddr>) {
         let facts = self.facts;
+        let hiding = added::hiding(&self.settings);
+        for domain in &hiding {
+            self.step(Step::RemoveLine {
+                setting: self.plan.store,
+                line: added::line(domain),
+            });
+        }
         for domain in &self.wanted.local {
-            if !local_domain::is_local(&self.settings, domain) {
+            let loses_line = hiding.iter().any(|other| other == domain.as_str());
+            if loses_line || !local_domain::is_local(&self.settings, domain) {
                 self.local_domain(domain.as_str());
             }
         }
@@ -106,6 +115,9 @@ impl Planner<'_> {
                 Safety::Public => self.plan.details.push(format!(
                     "Unknown names in {domain} still go to the upstream server, because {safety}."
                 )),
+                Safety::Covered => self.plan.details.push(format!(
+                    "The domain {domain} gets no `local=` line, because {safety}."
+                )),
                 Safety::Addressed(_) => self.plan.details.push(format!(
                     "Unknown names in {domain} still go to the upstream server, because {safety}. To change that, import that \
                      line, delete it, and run `router-hosts dns connect --apply`. Its wildcard then needs the running node."
@@ -120,11 +132,15 @@ impl Planner<'_> {
     }
 
     fn local_domain(&mut self, domain: &str) {
-        if self.keep_local(domain) {
-            self.rule(
-                format!("local=/{domain}/"),
-                "so these names resolve at once without the Internet",
-            );
+        if !self.keep_local(domain) {
+            return;
         }
+        let line = if local_domain::is_private(domain) && added::is_covered(&self.settings, domain)
+        {
+            added::forced_line(domain)
+        } else {
+            added::line(domain)
+        };
+        self.rule(line, "so these names resolve at once without the Internet");
     }
 }
