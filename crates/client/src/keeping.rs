@@ -68,16 +68,22 @@ pub fn missing_entries(
     observer: &impl Observer,
 ) -> Result<String, Failure> {
     let is_outdated = |row: &HostFields| keys(row).any(|key| own.outdated.contains(&key));
+    let enabled = names.rows.iter().filter(|row| row.enabled);
+    let current = BTreeSet::from_iter(enabled.flat_map(|row| keys(row)));
     let mut entries = Vec::new();
+    let mut named_lines = BTreeSet::new();
     for row in own_rows(own.files).map_err(unreadable)?.rows {
-        if is_outdated(&row.fields) {
-            observer.note(&format!(
-                "warning: cannot disable the outdated entry for {} in {}: delete it, and restart the resolver",
-                row.fields.name(),
-                row.path
-            ));
-        } else {
+        // One outdated entry marks its whole group, whose other entries may be right.
+        if !is_outdated(&row.fields) || keys(&row.fields).all(|key| current.contains(&key)) {
             entries.push(row.fields);
+            continue;
+        }
+        let place = format!("{}:{}", row.path, row.line);
+        if named_lines.insert(place.clone()) {
+            observer.note(&format!(
+                "warning: cannot disable the outdated entry for {} ({place}): correct or delete it, and restart the resolver",
+                row.fields.name()
+            ));
         }
     }
 

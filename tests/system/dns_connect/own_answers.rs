@@ -1,7 +1,7 @@
 //! The user's own lines keep their answers beside ours, and lose them to an edit by command.
 
-use super::moving_in::{answers, with_dnsmasq};
-use super::{APPLY, INIT};
+use super::moving_in::{answers, status_with, with_dnsmasq};
+use super::{APPLY, INIT, has};
 
 #[test]
 fn our_local_domain_changes_no_answer_of_a_later_address_line() {
@@ -33,4 +33,26 @@ fn a_catch_all_keeps_lan_unless_the_user_asks_for_that_domain() {
     // No kept name needs the line.
     machine.run("router-hosts cluster leave --yes");
     answers(&machine, "portal.lan", "192.168.1.5");
+}
+
+#[test]
+fn a_moved_name_loses_its_old_address_beside_a_static_lease_with_a_lease_time() {
+    let machine = with_dnsmasq(
+        "dhcp-host=02:00:00:00:00:12,192.168.1.12,nas,12h domain=lan expand-hosts \
+        dhcp-range=192.168.1.101,192.168.1.200 dhcp-leasefile=/run/leases",
+    );
+    machine.run(&format!(
+        "echo 192.168.1.12 nas >>/etc/hosts; systemctl restart dnsmasq; {INIT} --connect"
+    ));
+    machine.until("router-hosts host update nas --ip 192.168.1.232 --move");
+    answers(&machine, "nas.lan", "192.168.1.232");
+    status_with(
+        &machine,
+        "(/etc/dnsmasq.conf:3), because the cluster cannot store",
+    );
+
+    let said = machine.run("router-hosts cluster leave --yes -f table 2>&1");
+    assert_eq!(said.matches("cannot disable").count(), 1, "{said}");
+    has(&said, &["nas.lan (/etc/dnsmasq.conf:3)"]);
+    answers(&machine, "nas.lan", "192.168.1.232");
 }

@@ -1,6 +1,7 @@
 //! Plans the edits that disable whole groups of entries, whose names were edited elsewhere (ADR 86).
 //!
-//! A group can be disabled if the cluster can replace each of its entries, and their files are writable.
+//! A group can be disabled if the cluster can replace each of its entries, and their files are writable. A static lease with
+//! options stays, but the other entries of its group go: dnsmasq then prefers the address in the node's hosts file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,8 +30,9 @@ pub struct EntryGroups<'a> {
 struct Group {
     keys: BTreeSet<String>,
     names: BTreeSet<RecordName>,
-    /// The numbers of its items.
+    /// The numbers of its items, apart from static leases with options.
     numbers: BTreeSet<u32>,
+    has_lease_with_options: bool,
     obstacle: Option<String>,
 }
 
@@ -90,14 +92,16 @@ impl<'a> EntryGroups<'a> {
             if !gives_answers(item, &reading) {
                 continue;
             }
+            let is_lease = item.kind == Some(EntryKind::Lease) && item.pinned.is_none();
+            if is_lease && reading.kept.contains_key(&number) {
+                group.has_lease_with_options = true;
+                continue;
+            }
             group.numbers.insert(number);
             if group.obstacle.is_some() {
                 continue;
             }
-            let is_lease = item.kind == Some(EntryKind::Lease) && item.pinned.is_none();
-            group.obstacle = if is_lease && reading.kept.contains_key(&number) {
-                Some("the cluster cannot store all of its static lease, such as options".to_owned())
-            } else if let Some(why) = replacing.kept.get(&number) {
+            group.obstacle = if let Some(why) = replacing.kept.get(&number) {
                 Some(why.clone())
             } else if !replacing.whole.contains(&number) {
                 Some("the cluster cannot replace all that it says".to_owned())
@@ -107,6 +111,7 @@ impl<'a> EntryGroups<'a> {
                 item.element.and_then(|(list, _)| locks.get(list).cloned())
             };
         }
+        fix_groups_of_leases(&mut by_id, &items, &group_of, &keys)?;
         Ok(Self {
             files,
             items,
@@ -205,6 +210,45 @@ impl<'a> EntryGroups<'a> {
         })
     }
 }
+
+/// Gives an obstacle to each group with a static lease that stays, unless it has other entries that can go alone. They
+/// cannot if the lease would then get a new key, which the follower would take for an edit.
+fn fix_groups_of_leases<K: IntoIterator<Item = String>>(
+    by_id: &mut BTreeMap<u32, Group>,
+    items: &Items<'_>,
+    group_of: &Groups,
+    keys: impl Fn(&HostFields) -> K,
+) -> Result<(), Unreadable> {
+    let mut beside_leases = BTreeSet::new();
+    for group in by_id.values_mut() {
+        if !group.has_lease_with_options || group.obstacle.is_some() {
+            continue;
+        }
+        if group.numbers.is_empty() {
+            group.obstacle = Some(LEASE_WITH_OPTIONS.to_owned());
+        }
+        beside_leases.extend(group.numbers.iter().copied());
+    }
+    if beside_leases.is_empty() {
+        return Ok(());
+    }
+
+    for row in Reading::without(items, &beside_leases, Cluster::default())?.hosts {
+        if let Some(group) = by_id.get_mut(&group_of.of_item(row.place.line))
+            && group.has_lease_with_options
+            && group.obstacle.is_none()
+            && keys(&row.host)
+                .into_iter()
+                .any(|key| !group.keys.contains(&key))
+        {
+            group.obstacle = Some(LEASE_WITH_OPTIONS.to_owned());
+        }
+    }
+    Ok(())
+}
+
+const LEASE_WITH_OPTIONS: &str =
+    "the cluster cannot store all of its static lease, such as options";
 
 /// Whether the resolver answers a name because of `item`. The others stay, and stand in nobody's way.
 fn gives_answers(item: &Item<'_>, reading: &Reading) -> bool {

@@ -34,11 +34,20 @@ pub(super) struct Reading {
 
 impl Reading {
     pub(super) fn of(items: &Items<'_>, cluster: Cluster<'_>) -> Result<Self, Unreadable> {
-        let first = Self::once(items, &BTreeSet::new(), cluster)?;
+        Self::without(items, &BTreeSet::new(), cluster)
+    }
+
+    /// What the items would say if those with the numbers `excluded` were disabled.
+    pub(super) fn without(
+        items: &Items<'_>,
+        excluded: &BTreeSet<u32>,
+        cluster: Cluster<'_>,
+    ) -> Result<Self, Unreadable> {
+        let first = Self::once(items, excluded, cluster)?;
         if first.withheld.is_empty() {
             return Ok(first);
         }
-        let mut reading = Self::once(items, &first.withheld, cluster)?;
+        let mut reading = Self::once(items, &(excluded | &first.withheld), cluster)?;
         reading.kept.extend(
             first
                 .kept

@@ -96,6 +96,31 @@ fn unbound_loses_the_zone_and_the_reverse_record_with_their_data() {
 }
 
 #[test]
+fn a_static_lease_with_options_stays_alone_unless_it_would_look_new() {
+    let files = |hosts: &str| {
+        let options = "dhcp-range=10.0.0.100,10.0.0.200\ndomain=lan\nexpand-hosts\n\
+            dhcp-host=00:00:5e:00:53:01,10.0.0.7,nas,12h\n";
+        [
+            file("/etc/dnsmasq.conf", Syntax::Dnsmasq, options),
+            file("/etc/hosts", Syntax::Hosts, hosts),
+        ]
+    };
+    let usual = Cluster::default();
+    for line in ["10.0.0.7 nas", "10.0.0.7 nas.lan nas"] {
+        let both = files(line);
+        assert_eq!(obstacle(&both, usual, "nas"), None, "{line}");
+        let plan = disable(&both, &["nas", "nas.lan"]);
+        assert_eq!(disabled_entries(&plan), [line]);
+    }
+    assert!(obstacle(&files(""), usual, "nas").is_some());
+
+    // The lease has no row while the line gives its name another address.
+    let contradicted = files("10.0.0.8 nas");
+    let plan = disable(&contradicted, &["nas", "nas.lan"]);
+    assert_eq!(plan, Disabling::default());
+}
+
+#[test]
 fn an_entry_that_must_stay_fixes_its_whole_group() {
     let options = "dhcp-range=10.0.0.100,10.0.0.200\ndomain=lan\ncname=files.lan,nas.lan\n\
         dhcp-host=00:00:5e:00:53:01,10.0.0.8,tv\ndhcp-host=00:00:5e:00:53:02,set:guest,10.0.0.9,radio\n";
