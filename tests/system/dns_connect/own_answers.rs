@@ -1,6 +1,6 @@
 //! The user's own lines keep their answers beside ours, and lose them to an edit by command.
 
-use super::moving_in::{answers, status_with, with_dnsmasq};
+use super::moving_in::{answers, status_with, with_dnsmasq, with_unbound};
 use super::{APPLY, INIT, has};
 
 #[test]
@@ -55,4 +55,26 @@ fn a_moved_name_loses_its_old_address_beside_a_static_lease_with_a_lease_time() 
     assert_eq!(said.matches("cannot disable").count(), 1, "{said}");
     has(&said, &["nas.lan (/etc/dnsmasq.conf:3)"]);
     answers(&machine, "nas.lan", "192.168.1.232");
+}
+
+#[test]
+fn a_new_address_selects_the_host_of_its_family() {
+    let machine = with_unbound(
+        "local-data: \"portal.lan. A 192.168.1.240\"\nlocal-data: \"portal.lan. AAAA fd00::240\"",
+    );
+    let said = machine.run(&format!("{INIT} --connect -f table 2>&1"));
+    assert!(
+        !said.contains("no names") && !said.contains("Add a first name"),
+        "{said}"
+    );
+
+    machine.until("router-hosts host update portal.lan --ip 192.168.1.232 --move");
+    answers(&machine, "portal.lan", "192.168.1.232");
+    answers(&machine, "portal.lan AAAA", "fd00::240");
+    machine.run("router-hosts host update portal.lan --ip fd00::232");
+    answers(&machine, "portal.lan AAAA", "fd00::232");
+    machine.fails(
+        "router-hosts host update portal.lan --comment x",
+        &["2 hosts are named"],
+    );
 }

@@ -9,7 +9,8 @@ use super::{grpc_status, metadata};
 use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
 use cluster::leader::is_long;
 use hosts::{
-    Answer, Command, EditToken, ExpiryRejection, HostId, HostRef, Reading, Revision, Stamp, Target,
+    Address, Answer, Command, EditToken, ExpiryRejection, HostId, HostLookupError, HostRef,
+    Reading, Revision, Stamp, Target,
 };
 use proto::convert::Consistency;
 use raft_store::blocking::run_blocking;
@@ -117,11 +118,13 @@ impl HostsApi {
         staged.map_err(|error| self.forwarder.not_here(error, Revision::default()))
     }
 
-    /// Executes `command` for the host that `host` refers to, and waits for the answer.
+    /// Executes `command` for the host that `host` refers to, and waits for the answer. Among several hosts with that name,
+    /// a `new_address` selects the only one of its family.
     pub(super) async fn write_to(
         &self,
         call: &Call,
         host: HostRef,
+        new_address: Option<Address>,
         version: Option<String>,
         command: &(dyn Fn(HostId) -> Command + Sync),
     ) -> Result<Answer, Status> {
@@ -143,7 +146,8 @@ impl HostsApi {
                 })?;
                 let hosts = &view.projection;
                 // Pass only the index that the caller sent: a new call cannot be too old.
-                match hosts.target(&name, by, request, &fingerprint, since.known()) {
+                let target = hosts.target(&name, by, request, &fingerprint, since.known());
+                match target.or_else(|error| select_by_family(error, new_address)) {
                     Ok(Target::Host(id)) => id,
                     // Answers in a session have revisions of their own, above all others.
                     Ok(Target::Answered(answer)) => {
@@ -174,4 +178,23 @@ impl HostsApi {
             None => FirstAttempt::New(Revision::new(self.reads.local().index().unwrap_or(0))),
         })
     }
+}
+
+/// The only one of the ambiguous hosts whose address has the family of `new_address`; otherwise the `error`.
+fn select_by_family(
+    error: HostLookupError,
+    new_address: Option<Address>,
+) -> Result<Target, HostLookupError> {
+    if let HostLookupError::Ambiguous { hosts, .. } = &error
+        && let Some(new) = new_address
+    {
+        let has_family = |old: Address| old.ip().is_ipv4() == new.ip().is_ipv4();
+        let mut of_family = hosts
+            .iter()
+            .filter(|host| host.address().is_some_and(has_family));
+        if let (Some(host), None) = (of_family.next(), of_family.next()) {
+            return Ok(Target::Host(host.id));
+        }
+    }
+    Err(error)
 }

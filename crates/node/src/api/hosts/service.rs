@@ -87,7 +87,9 @@ impl HostsService for HostsApi {
             expected,
         };
         let begun = self.begin(&call).await;
-        let answer = self.write_to(&call, host, version, &command).await?;
+        let answer = self
+            .write_to(&call, host, patch.address, version, &command)
+            .await?;
         let Outcome::Updated(host) = &answer.outcome else {
             return Err(unexpected_outcome("an update"));
         };
@@ -109,7 +111,7 @@ impl HostsService for HostsApi {
         let (host, expected) = parsed(message.try_into())?;
         let command = |id| Command::DeleteHost { id, expected };
         let begun = self.begin(&call).await;
-        let answer = self.write_to(&call, host, version, &command).await?;
+        let answer = self.write_to(&call, host, None, version, &command).await?;
         let Outcome::Deleted(id) = &answer.outcome else {
             return Err(unexpected_outcome("a delete"));
         };
