@@ -143,7 +143,7 @@ async fn ask(address: SocketAddr, expected: Option<(&Hostname, &Data)>) -> Resul
     let Some((name, data)) = expected else {
         let replied = Presence::default().ask(&*network, address).await;
         replied.map_err(|cause| cause.to_string())?;
-        return Ok("replies to queries; the hosts file has no names for it yet".to_owned());
+        return Ok("replies to queries".to_owned());
     };
     let answer = resolving::resolver::ask(&*network, address, name, data.kind()).await;
     let answer = answer.map_err(|cause| cause.to_string())?;

@@ -19,7 +19,7 @@ use crate::resolver::offer::Offered;
 use crate::resolver::{comparison, pinning};
 use crate::system::ports::is_open;
 use crate::system::service::last_error::check_start;
-use crate::system::{own_node::config_path, readers};
+use crate::system::{load_without_data, own_node::config_path, readers};
 use client::client_files::ClientFiles;
 use client::doctor;
 use client::joined::{Joined, Restored, nodes_usual};
@@ -102,7 +102,9 @@ pub(super) async fn finish(
     for detail in &offered.details {
         tracing::info!("{detail}");
     }
-    report.has_entries = offered.connected.is_some() && has_entries_here();
+    // A resolver that refuses devices does not count as connected, and may yet be followed.
+    let is_followed = || load_without_data(&machine.config).is_ok_and(|now| now.follow.resolver);
+    report.has_entries = (offered.connected.is_some() || is_followed()) && has_entries_here();
     report.resolver = offered.connected;
     report.details = offered.details;
 

@@ -335,7 +335,10 @@ fn skipped(resolver: &str, entry: &SkippedEntry, more: usize) -> (String, Remedy
             "the target of that CNAME is no local name",
             "enter it on each resolver",
         ),
-        SkipReason::Unsupported(why) => (why.as_str(), "correct it, or enter it on each resolver"),
+        SkipReason::Unsupported(why) => (
+            why.as_str(),
+            "if that is a mistake, correct it; otherwise enter it on each resolver",
+        ),
     };
     let others = and_more(more);
     let SkippedEntry { name, place, .. } = entry;

@@ -147,8 +147,8 @@ pub(super) const ROWS: &[Row] = &[
             report(s, "", Code::FollowUnsupported, &values);
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; only the resolver on n2 has www.lan (/etc/dnsmasq.conf:9), because www.lan has a TXT record: correct it, or \
-            enter it on each resolver",
+        explanation: "all 3 nodes answer; only the resolver on n2 has www.lan (/etc/dnsmasq.conf:9), because www.lan has a TXT record: if that is a \
+            mistake, correct it; otherwise enter it on each resolver",
         alarms: &[],
     },
 ];
