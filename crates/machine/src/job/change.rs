@@ -241,11 +241,12 @@ fn conclude(
     journal: &mut Journal,
     user: &impl User,
 ) -> Result<(), Failure> {
-    if let Err(Failure { message, .. }) = result {
+    if let Err(failure) = result {
         user.warn(&format!(
-            "a change of the resolver was taken back: {message}"
+            "a change of the resolver was taken back: {}",
+            failure.message
         ));
-        journal.fail(&message, target.has_other_fault());
+        journal.fail(&failure, || target.has_other_fault());
         return journal.save();
     }
     if let Some(Attempt { groups, lines, .. }) = &journal.begun {

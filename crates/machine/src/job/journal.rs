@@ -7,7 +7,7 @@ use entries::{DisabledGroup, Edit};
 use findings::faults::delay::Delay;
 use identity::new_file::NewFile;
 use node_config::image::system_directory;
-use reports::failure::Failure;
+use reports::failure::{Failure, reasons};
 use resolving::following::job::{JobReport, ReportedEntry};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -100,12 +100,14 @@ impl Journal {
         self.repetitions = 0;
     }
 
-    /// Notes that the change that has begun is taken back. If the resolver `has_other_fault`, a later round plans it again.
-    pub(super) fn fail(&mut self, why: &str, has_other_fault: bool) {
+    /// Notes that the change that has begun is taken back. A later round plans it again if it may not be the cause of the
+    /// `failure`: another writer has saved one of its files first, or the resolver `has_other_fault`.
+    pub(super) fn fail(&mut self, failure: &Failure, has_other_fault: impl FnOnce() -> bool) {
         let Some(begun) = self.begun.take() else {
             return;
         };
-        if has_other_fault && self.repetitions < REPETITIONS_MAX {
+        let has_lost_race = failure.reason == reasons::RESOLVER_CONFLICT.reason();
+        if (has_lost_race || has_other_fault()) && self.repetitions < REPETITIONS_MAX {
             self.repetitions += 1;
             return;
         }
@@ -118,7 +120,7 @@ impl Journal {
             };
         }
         for key in begun.groups.into_iter().flat_map(|group| group.keys) {
-            let obstacle = Delay::TakenBack(why.to_owned()).to_string();
+            let obstacle = Delay::TakenBack(failure.message.clone()).to_string();
             self.failures.keys.insert(key, obstacle);
         }
         if begun.lines.is_some() {
@@ -214,3 +216,30 @@ const GROUPS_MAX: usize = 2 * ::following::ROWS_MAX;
 
 /// The most entries in the status of a node, and the most names of each.
 const REPORTED_MAX: usize = 20;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_is_repeated_if_another_writer_has_saved_first() {
+        for (reason, is_repeated) in [
+            (reasons::RESOLVER_CONFLICT, true),
+            (reasons::RESOLVER_SETUP, false),
+        ] {
+            let mut journal = Journal {
+                begun: Some(Attempt {
+                    groups: Vec::new(),
+                    lines: Some("one line".into()),
+                    reversal: None,
+                    must_answer: true,
+                    statements: 7,
+                }),
+                ..Journal::default()
+            };
+            journal.fail(&Failure::of(reason, "a cause"), || false);
+            assert_eq!(journal.is_repeating(), is_repeated);
+            assert_eq!(journal.failures(7).lines.is_none(), is_repeated);
+        }
+    }
+}
