@@ -151,9 +151,11 @@ impl Joined {
             }
             (2, false) => "If one fails, changes continue after a confirmation.\n",
             (3, _) => "When `status` shows that all three nodes vote, any one of them may fail.\n",
-            (4, _) => {
-                "It is in reserve: it votes when another node has left, or a fifth one has joined.\n"
+            // The leader chooses by the sites of all nodes, and by the other witnesses.
+            (4, _) if self.hosts.is_none() => {
+                "Three of the four nodes vote, and a witness comes first: `status` shows which.\n"
             }
+            (4, _) => "Three of the four nodes vote: `status` shows which.\n",
             _ => "",
         }
     }
@@ -234,7 +236,7 @@ impl Joined {
                 hosts.display()
             )),
             None if self.is_in_memory => "It writes no hosts file.\n".to_owned(),
-            None => "It votes, and writes no hosts file.\n".to_owned(),
+            None => "It is a witness, and writes no hosts file.\n".to_owned(),
         };
         if let Some(taken) = &self.taken {
             text += &format!(
@@ -581,6 +583,18 @@ Open the web UI:
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn a_fourth_node_is_not_said_to_stay_without_a_vote() {
+        let witness = Joined {
+            hosts: None,
+            ..joined(4, true)
+        };
+        let lines = "It is a witness, and writes no hosts file.\nThree of the four nodes vote, and a witness comes first";
+        assert!(witness.table(PAGE).contains(lines));
+        // At a site of its own, it gets the vote of another node, too.
+        assert!(!joined(4, true).table(PAGE).contains("reserve"));
     }
 
     #[test]
