@@ -53,12 +53,23 @@ pub struct Name {
     pub left: Option<String>,
     /// The family of addresses of which none is healthy, although another family has one.
     pub lost_family: Option<&'static str>,
+    /// Why the service that it lacks may run nevertheless.
+    pub possible_cut: Option<PossibleCut>,
     /// Whether the service that it lacks works again, and only waits for its verdict.
     pub is_recovering: bool,
     /// The nodes that should publish the answer, and cannot write their hosts files.
     pub unpublished_on: Vec<String>,
     /// The verdicts from which this follows.
     pub source: Source,
+}
+
+/// What a cut link between sites may hide from the nodes that find a name down.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PossibleCut {
+    /// The answer gives no reply to the nodes of these sites.
+    HidesAnswer { observers: Vec<Site> },
+    /// The service may have elected a server at a site of which no node answers.
+    HidesPrimary,
 }
 
 /// The verdicts from which a fault follows, the most recent ones first.
@@ -202,24 +213,40 @@ impl Name {
             answer,
             ..
         } = self;
-        let (lacks, step) = match (self.why, self.lost_family) {
+        let (state, step) = match (self.why, self.lost_family, &self.possible_cut) {
             _ if self.source == Source::Opinions => (
                 format!(
-                    "healthy answer: it stays on {answer}, which is down for all nodes that answer"
+                    "has no healthy answer: it stays on {answer}, which is down for all nodes that answer"
                 ),
-                "start its service, or restore the quorum so that the name can move",
+                "repair the link if that address is behind a cut; otherwise start its service, or restore the quorum so \
+                 that the name can move",
             ),
-            (Why::NoAddress, _) => (
-                "address".to_owned(),
+            (Why::NoAddress, ..) => (
+                "has no address".to_owned(),
                 "enable one of its hosts, or resume a drained address",
             ),
-            (_, Some(family)) => (format!("healthy {family} address"), "start its service"),
-            (_, None) => (
-                format!("healthy address, and stays on {answer}"),
+            (_, Some(family), _) => (
+                format!("has no healthy {family} address"),
+                "start its service",
+            ),
+            (_, None, Some(PossibleCut::HidesAnswer { observers })) => {
+                let verb = if observers.len() == 1 { "does" } else { "do" };
+                let sites = listed_sites(observers);
+                (
+                    format!("stays on {answer}, which {sites} {verb} not reach"),
+                    "repair the link to that address, or else start its machine",
+                )
+            }
+            (_, None, Some(PossibleCut::HidesPrimary)) => (
+                format!("has no primary in reach, and stays on {answer}"),
+                "repair the link to the other sites, where the primary may run, or else promote a server",
+            ),
+            (_, None, None) => (
+                format!("has no healthy address, and stays on {answer}"),
                 "start its service",
             ),
         };
-        let fact = format!("{label} has no {lacks}");
+        let fact = format!("{label} {state}");
         let remedy = if self.is_recovering {
             Remedy::Wait
         } else {

@@ -1,5 +1,7 @@
 //! Finds the failover names that are not on their first choice, and the addresses that are down.
 
+pub(super) mod cuts;
+
 use super::ends::Case;
 use crate::alarms::SUMMARY;
 use crate::cluster_status::failover::{is_contradicted, is_unheard, passes, recovery_wait};
@@ -24,7 +26,8 @@ pub(crate) struct Outages {
     others: Vec<Name>,
     /// The names in sites without a node.
     unobserved: Vec<Name>,
-    /// The names that another node, which decides alone, answers otherwise than these verdicts say.
+    /// The names for which these verdicts do not tell the state: another node decides alone and answers otherwise, or this
+    /// node is cut off from a primary that runs.
     overruled: Vec<Name>,
     addresses: Vec<Outage>,
     /// The addresses that have a check.
@@ -90,6 +93,7 @@ impl Outages {
                     {
                         &mut outages.overruled
                     }
+                    _ if cuts::has_primary_behind_cut(&selection, nodes) => &mut outages.overruled,
                     _ if selection.is_down() || is_contradicted => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
                     _ => &mut outages.others,
@@ -128,6 +132,7 @@ impl Outages {
                     is_unchecked,
                     left: left.filter(|_| selection.why == Why::Failover),
                     lost_family: selection.lost_family,
+                    possible_cut: cuts::possible_cut(hosts, &selection, site.as_ref(), nodes),
                     is_recovering: is_recovering && !is_contradicted,
                     unpublished_on: unable_to_publish(nodes, site.as_ref(), &sites),
                 });

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::cluster_status::failover::hash_of;
+use crate::problems::failover::cuts::tests::{hidden_answer, hidden_primary};
 use crate::problems::failover::tests::{judge, named};
 use hosts::failover::Fault;
 
@@ -39,6 +40,20 @@ pub(super) const ROWS: &[Row] = &[
         explanation: "no majority confirms leader n1: hosts cannot be changed, and the last hosts files stay in use; db.lan has \
                       no healthy answer: it stays on 10.0.0.1, which is down for all nodes that answer",
         alarms: &["NO_QUORUM by Everyone", "NAME_DOWN by Everyone"],
+    },
+    Row {
+        code: Code::NameDown,
+        cause: |s| s.outages = hidden_answer(),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; db.lan stays on 10.0.0.1, which berlin does not reach",
+        alarms: &["NAME_DOWN by Leader"],
+    },
+    Row {
+        code: Code::NameDown,
+        cause: |s| s.outages = hidden_primary(),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; db.lan has no primary in reach, and stays on 10.0.0.1",
+        alarms: &["NAME_DOWN by Everyone"],
     },
 ];
 
