@@ -21,6 +21,7 @@ pub(super) fn spawn(tasks: &mut Tasks, core: &Core, config: &Config, state: Stor
     tasks.spawn("heartbeats", |stop| {
         heartbeats::run(
             raft(),
+            Arc::clone(&core.handles.peers),
             Arc::clone(&core.handles.third_vote),
             config.raft.heartbeat,
             stop,

@@ -2,11 +2,16 @@
 //!
 //! openraft would send them at a fixed interval. This task sends half as many while they are answered quickly, and one at
 //! the moment when the leader must take the third vote.
+//!
+//! openraft pauses for up to 2 s between its attempts to send entries to an unreachable member. The first answered heartbeat
+//! ends that pause: until the entries arrive, the resolver of that member gives old answers.
 
-use crate::raft::{Raft, quorum_silence};
+use crate::peers::Peers;
+use crate::raft::{Raft, lease, quorum_silence};
 use crate::tasks::PartResult;
 use crate::third_vote::ThirdVote;
 use openraft::async_runtime::WatchReceiver as _;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -18,13 +23,14 @@ use tokio_util::sync::CancellationToken;
 /// None: another part reports the end of Raft.
 pub async fn run(
     raft: Raft,
+    peers: Arc<Peers>,
     third_vote: Arc<ThirdVote>,
     interval: Duration,
     stop: CancellationToken,
 ) -> PartResult {
     raft.runtime_config().tick(false);
     tokio::select! {
-        () = send(&raft, &third_vote, interval) => {}
+        () = send(&raft, &peers, &third_vote, interval) => {}
         () = stop.cancelled() => {}
     }
     // Raft stops later than this part, and sends heartbeats itself until then.
@@ -34,14 +40,25 @@ pub async fn run(
 }
 
 /// Sends heartbeats until Raft ends.
-async fn send(raft: &Raft, third_vote: &ThirdVote, interval: Duration) {
+async fn send(raft: &Raft, peers: &Peers, third_vote: &ThirdVote, interval: Duration) {
     let mut metrics = raft.server_metrics();
     let mut next = interval;
+    let mut silent = BTreeSet::new();
     loop {
         let leads = metrics.borrow_watched().state.is_leader();
         if leads && raft.trigger().heartbeat().await.is_err() {
             return;
         }
+        let members = Arc::clone(&metrics.borrow_watched().membership_config);
+        let ids = members.membership().nodes().map(|(id, _)| *id);
+        let returned = returned(
+            &mut silent,
+            ids.filter(|id| peers.is_silent(*id, lease(raft))),
+        );
+        if leads && !returned.is_empty() && raft.trigger().reset_backoff(returned).await.is_err() {
+            return;
+        }
+
         next = pause(interval, next, quorum_silence(raft));
         // A heartbeat takes the third vote. The leader must have it before a follower that takes the leader for gone.
         let due = Instant::now() + next;
@@ -53,6 +70,12 @@ async fn send(raft: &Raft, third_vote: &ThirdVote, interval: Duration) {
             () = sleep_until(due), if leads => {}
         }
     }
+}
+
+/// Replaces the `silent` members with those of `now`, and returns the ones that have left the set.
+fn returned(silent: &mut BTreeSet<u64>, now: impl Iterator<Item = u64>) -> Vec<u64> {
+    let before = std::mem::replace(silent, now.collect());
+    before.difference(silent).copied().collect()
 }
 
 /// The time between this heartbeat and the next: twice `interval` if a majority has answered the last one, which was
@@ -70,6 +93,14 @@ mod tests {
     use super::*;
 
     const INTERVAL: Duration = Duration::from_millis(100);
+
+    #[test]
+    fn a_member_returns_once_after_each_silence() {
+        let mut silent = BTreeSet::new();
+        let rounds: [&[u64]; 5] = [&[2, 3], &[3], &[3], &[2, 3], &[]];
+        let returns = rounds.map(|now| returned(&mut silent, now.iter().copied()));
+        assert_eq!(returns, [vec![], vec![2], vec![], vec![], vec![2, 3]]);
+    }
 
     /// The heartbeats in 20 s on links with this round trip, and the greatest age of the last answered one.
     ///
