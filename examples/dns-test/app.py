@@ -4,8 +4,10 @@ It is sound, unless --bug adds one of the usual mistakes. docs/guides/ci.md list
 """
 
 import argparse
+import contextlib
 import socket
 import sys
+import threading
 import time
 
 NAME = "db.lan"
@@ -20,6 +22,7 @@ BUGS = [
     "resolve-once",
     "keep-address",
     "first-address",
+    "dead-thread",
 ]
 
 
@@ -30,7 +33,7 @@ def resolve(bug: str | None, is_first: bool) -> list[str]:
             return [str(found[4][0]) for found in socket.getaddrinfo(NAME, PORT, type=socket.SOCK_STREAM)]
         except socket.gaierror as error:
             print(f"cannot resolve {NAME}: {error}", file=sys.stderr)
-            if bug == "no-retry":
+            if bug in ("no-retry", "dead-thread"):
                 sys.exit(1)
             if bug == "retry-only-at-start" and not is_first:
                 sys.exit(1)
@@ -54,10 +57,24 @@ def send_request(addresses: list[str]) -> None:
             print(f"cannot use {address}: {error}", file=sys.stderr)
 
 
+def subscribe() -> None:
+    """Keeps a connection of its own. At a failed lookup, `sys.exit` ends only this thread."""
+    while True:
+        for address in resolve("dead-thread", is_first=False):
+            with contextlib.suppress(OSError), socket.create_connection((address, PORT)) as connection:
+                connection.sendall(b"HEAD / HTTP/1.1\r\nHost: db.lan\r\n\r\n")
+                while connection.recv(4096):
+                    pass
+        time.sleep(PAUSE_SECONDS)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bug", choices=BUGS)
     bug: str | None = parser.parse_args().bug
+    if bug == "dead-thread":
+        threading.Thread(target=subscribe).start()
+        bug = None
 
     addresses = resolve(bug, is_first=True)
     while True:

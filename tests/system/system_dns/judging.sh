@@ -53,7 +53,8 @@ sound_program_and_usual_bugs() {
     bugs retry-only-at-start:ppppff resolve-once:pppfuu first-address:ppfppp
     judged
     [ "$(grep -c 'failures="0" errors="0"' sound.xml)" = 6 ]
-    [ "$(grep -vc '^passed ' sound.log)" = 0 ]
+    [ "$(grep -v -e '^passed ' -e '^         ' sound.log)" = "$(jq -r .scope sound.json)" ]
+    grep 'not shown: that it logs in' sound.log
     grep 'likely bug: it gives up if a lookup fails while it runs' retry-only-at-start.log
     grep '<failure message="ended with status 1 during the fault">.*cannot resolve db.lan' retry-only-at-start.xml
     [ "$(grep -c '<error ' resolve-once.xml)" = 2 ]
@@ -63,8 +64,9 @@ sound_program_and_usual_bugs() {
 other_bugs() {
     cp "$examples/dns-test/app.py" .
     backend 127.0.0.1 8000
-    bugs no-retry:pfppff nxdomain-is-fatal:pppppf no-pause:pfppff hang:pfppff keep-address:pppfpp
+    bugs no-retry:pfppff nxdomain-is-fatal:pppppf no-pause:pfppff hang:pfppff keep-address:pppfpp dead-thread:pfppff
     judged
+    grep '0 of 1 lasting connection in 10 s after the heal' dead-thread.log
     grep 'likely bug: it repeats a failed lookup without a pause' no-pause.log
     grep 'likely bug: it stops trying' hang.log
     grep 'likely bug: .* keeps the old address' keep-address.log

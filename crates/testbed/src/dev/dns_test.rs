@@ -84,7 +84,7 @@ pub(super) async fn run(
             judge.foresee(scenario)
         };
         if let Some(outcome) = known {
-            test.progress.add(outcome.report(scenario))?;
+            test.progress.add(outcome.report(scenario, Vec::new()))?;
             continue;
         }
 
@@ -103,11 +103,8 @@ pub(super) async fn run(
         };
         system_dns.map(SystemDns::check).transpose()?;
 
-        let mut report = outcome.report(scenario);
+        let mut report = outcome.report(scenario, last_lines);
         report.took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
-        if report.verdict != Verdict::Passed {
-            report.output = last_lines;
-        }
         // The other scenarios would fail for the same reason.
         if scenario == Scenario::Connect && report.verdict != Verdict::Passed {
             add_setup_hints(&mut report, cluster, test, system_dns);

@@ -18,6 +18,9 @@ pub(crate) struct DnsTestReport {
     pub(crate) verdict: Verdict,
     pub(crate) took_ms: u64,
     pub(crate) scenarios: Vec<ScenarioReport>,
+    /// For a pass: what it has and has not shown, in one line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) scope: Option<&'static str>,
 }
 
 #[derive(Serialize, Clone, Debug)]
@@ -29,7 +32,7 @@ pub(crate) struct ScenarioReport {
     pub(crate) detail: String,
     /// The bug that a failure suggests, or what would let the scenario test something.
     pub(crate) hints: Vec<String>,
-    /// The last lines of a program that has not passed.
+    /// The last lines of a program that has not passed, or with a doubt.
     pub(crate) output: Vec<String>,
 }
 
@@ -60,15 +63,19 @@ impl Progress {
         &self.output
     }
 
-    /// Prints to standard error if standard output is for a program.
     pub(crate) fn add(&self, report: ScenarioReport) -> Result<(), Failure> {
         let text = report.text(self.output.page());
         self.scenarios.lock().push(report);
+        self.print(&text)
+    }
+
+    /// Prints to standard error if standard output is for a program.
+    pub(crate) fn print(&self, text: &str) -> Result<(), Failure> {
         if self.output.format() == Format::Table {
             return output::bytes(text.as_bytes());
         }
         if !self.output.is_quiet() {
-            output::to_stderr(&text);
+            output::to_stderr(text);
         }
         Ok(())
     }

@@ -106,6 +106,7 @@ pub(super) fn run(
         ..global.clone()
     });
     let progress = Progress::new(output.clone());
+    let scope = scope(&args.test);
     let ran = options(dir, service, args, progress.clone(), &quiet)
         .and_then(|options| in_one_thread(dev::run(options, &quiet)));
 
@@ -121,14 +122,19 @@ pub(super) fn run(
         scenarios.push(ScenarioReport::new(scenario, Verdict::Untested, detail));
     }
     let verdicts = scenarios.iter().map(|report| report.verdict);
+    let verdict = verdicts.max().unwrap_or(Verdict::Untested);
     let report = DnsTestReport {
-        verdict: verdicts.max().unwrap_or(Verdict::Untested),
+        verdict,
+        scope: (verdict == Verdict::Passed).then_some(scope),
         took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         scenarios,
     };
 
     let signal_status = ran.as_ref().ok().copied().filter(|status| *status != 0);
     let mut failures = Vec::from_iter(ran.err());
+    if let Some(scope) = report.scope {
+        failures.extend(progress.print(&format!("{scope}\n")).err());
+    }
     if has_results {
         failures.extend(output.report(&report).err());
     }
@@ -143,6 +149,17 @@ pub(super) fn run(
         Verdict::Passed if failures.is_empty() => 0,
         _ => UNTESTED,
     }))
+}
+
+/// What a pass shows. `dev` knows no protocol, so only the user's own command can show that work succeeds.
+const fn scope(args: &TestArgs) -> &'static str {
+    if args.ends {
+        "shown: it connects and exits with 0 despite these faults; not shown: work that its exit status does not reflect"
+    } else if args.request.is_some() {
+        "shown: it connects and --request succeeds after these faults; not shown: work that --request does not check"
+    } else {
+        "shown: it connects again after these faults; not shown: that it logs in and its work succeeds (--request checks that)"
+    }
 }
 
 fn options(

@@ -138,6 +138,7 @@ impl Forwarder {
 
     pub(super) fn close_old_connections(&self) {
         *self.old_tasks.lock() = JoinSet::new();
+        self.connections.lock().old_address.open.clear();
     }
 
     /// # Errors
@@ -180,10 +181,12 @@ impl Route {
         };
         let directions = AtomicU8::new(0);
         let note = |direction: u8| {
-            if (directions.fetch_or(direction, Ordering::Relaxed) | direction) == OUT | BACK {
+            let before = directions.fetch_or(direction, Ordering::Relaxed);
+            if before != OUT | BACK && (before | direction) == OUT | BACK {
                 let mut connections = self.connections.lock();
                 let traffic = (self.traffic)(&mut connections);
                 traffic.exchange = traffic.exchange.max(Some(began));
+                traffic.open.push(began);
             }
         };
         let (from_program, to_program) = program.split();
@@ -195,6 +198,12 @@ impl Route {
         // One side has reset the connection, and the other one now sees its end.
         if let Err(cause) = copied {
             tracing::debug!(%cause, "a forwarded connection has ended");
+        }
+
+        let mut connections = self.connections.lock();
+        let open = &mut (self.traffic)(&mut connections).open;
+        if let Some(index) = open.iter().position(|other| *other == began) {
+            open.swap_remove(index);
         }
     }
 

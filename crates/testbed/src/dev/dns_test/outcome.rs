@@ -13,6 +13,7 @@ pub(super) enum Outcome {
         phase: Phase,
         took: Duration,
         fault_queries: u64,
+        kept: Option<Kept>,
     },
     /// The program has exited.
     Ended {
@@ -27,6 +28,13 @@ pub(super) enum Outcome {
         waited: Duration,
         queries: u64,
         last_request: Option<LastRequest>,
+    },
+    /// The program works, but has fewer lasting connections than it restores without a DNS fault.
+    PartlyDead {
+        phase: Phase,
+        found: usize,
+        usual: usize,
+        waited: Duration,
     },
     Flood {
         queries: u64,
@@ -63,6 +71,15 @@ pub(super) enum Phase {
     Connected,
 }
 
+/// The connections that a program keeps open without a DNS fault.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub(super) enum Kept {
+    /// It restores this many after they were closed.
+    Restored(usize),
+    /// None, and no `--request` shows that it works. A refused login looks like one connection for each request.
+    Nothing,
+}
+
 /// What is missing for the program to work.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub(super) enum Lack {
@@ -86,16 +103,33 @@ pub(super) enum LastRequest {
 }
 
 impl Outcome {
-    /// The report, without a time and without the output of the program.
-    pub(super) fn report(&self, scenario: Scenario) -> ScenarioReport {
+    /// The report, without a time. It has the `last_lines` of the program unless it is a plain pass.
+    pub(super) fn report(&self, scenario: Scenario, mut last_lines: Vec<String>) -> ScenarioReport {
         let verdict = self.verdict(scenario);
+        let keeps_nothing = matches!(
+            self,
+            Self::Passed {
+                kept: Some(Kept::Nothing),
+                ..
+            }
+        );
         let hint = match verdict {
             Verdict::Failed => Some(self.bug(scenario)),
             Verdict::Untested => self.next_step(scenario),
-            Verdict::Passed | Verdict::Skipped => None,
+            Verdict::Passed if keeps_nothing && !last_lines.is_empty() => {
+                last_lines.drain(..last_lines.len().saturating_sub(DOUBTFUL_LINES_MAX));
+                Some(
+                    "a refused login looks the same: check this output from the run without a fault, or add --request",
+                )
+            }
+            Verdict::Passed | Verdict::Skipped => {
+                last_lines.clear();
+                None
+            }
         };
         ScenarioReport {
             hints: hint.into_iter().map(str::to_owned).collect(),
+            output: last_lines,
             ..ScenarioReport::new(scenario, verdict, self.seen())
         }
     }
@@ -113,7 +147,7 @@ impl Outcome {
                 Phase::DeadAddress => queries > 0,
                 Phase::Moved | Phase::Outage | Phase::Healed | Phase::Connected => true,
             },
-            Self::Flood { .. } => true,
+            Self::Flood { .. } | Self::PartlyDead { .. } => true,
             Self::StillRuns { .. } => scenario != Scenario::Connect,
         };
         if has_met_fault {
@@ -129,12 +163,18 @@ impl Outcome {
                 phase,
                 took,
                 fault_queries,
+                kept,
             } => {
                 let connected = format!("connected {:.1} s {}", took.as_secs_f64(), phase.words());
-                match phase {
-                    Phase::Healed => {
+                match (phase, kept) {
+                    (Phase::Healed, _) => {
                         format!("{connected}; {} met the fault", queries(*fault_queries))
                     }
+                    (_, Some(Kept::Restored(count))) => {
+                        let connections = hosts::counted(*count, "lasting connection");
+                        format!("{connected}; restores {connections}")
+                    }
+                    (_, Some(Kept::Nothing)) => format!("{connected}; keeps no connection open"),
                     _ => connected,
                 }
             }
@@ -166,6 +206,19 @@ impl Outcome {
                 }
                 format!("{what} in {} {}; {detail}", seconds(*waited), phase.words())
             }
+            Self::PartlyDead {
+                phase,
+                found,
+                usual,
+                waited,
+            } => {
+                let usual = hosts::counted(*usual, "lasting connection");
+                format!(
+                    "{found} of {usual} in {} {}",
+                    seconds(*waited),
+                    phase.words()
+                )
+            }
             Self::Flood { queries, time } => {
                 format!(
                     "{queries} queries in {:.1} s of the fault",
@@ -186,6 +239,9 @@ impl Outcome {
     fn bug(&self, scenario: Scenario) -> &'static str {
         match (self, scenario) {
             (Self::Flood { .. }, _) => "it repeats a failed lookup without a pause",
+            (Self::PartlyDead { .. }, _) => {
+                "a part of it, such as a thread, gives up at the fault, while the rest connects again"
+            }
             (Self::StillRuns { .. }, _) => "it hangs after the fault, or needs a longer --within",
             (
                 Self::Ended {
@@ -303,3 +359,6 @@ fn queries(count: u64) -> String {
 fn seconds(time: Duration) -> String {
     format!("{} s", (time.as_secs_f64() * 10.0).round() / 10.0)
 }
+
+/// The lines of output beside a doubtful pass.
+const DOUBTFUL_LINES_MAX: usize = 5;

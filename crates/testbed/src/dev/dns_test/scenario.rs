@@ -1,7 +1,8 @@
 //! The scenarios: the steps of each, and the rules by which it ends.
 //!
-//! A program *works* when a new connection carries bytes in both directions, and a new `--request` succeeds. This module
-//! only waits and decides; a [`Stage`] takes the steps and watches the program.
+//! A program *works* when a new connection carries bytes in both directions, and a new `--request` succeeds. After a
+//! fault, it must also restore as many lasting connections as it does without one. This module only waits and decides; a
+//! [`Stage`] takes the steps and watches the program.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use clap::ValueEnum;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
-use super::outcome::{Lack, LastRequest, Outcome, Phase};
+use super::outcome::{Kept, Lack, LastRequest, Outcome, Phase};
 use reports::failure::Failure;
 
 /// A scenario. `--skip` accepts all but the first.
@@ -95,12 +96,22 @@ pub(super) struct Seen {
 }
 
 /// The connections to one address.
-#[derive(Copy, Clone, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Traffic {
     /// When the newest one began.
     pub(super) connection: Option<Instant>,
     /// When the newest one began that has carried bytes in both directions.
     pub(super) exchange: Option<Instant>,
+    /// When each one began that has done so, and is still open.
+    pub(super) open: Vec<Instant>,
+}
+
+impl Traffic {
+    /// The number of open connections that are older than those for a single request.
+    fn lasting(&self) -> usize {
+        let open = self.open.iter();
+        open.filter(|began| began.elapsed() >= LASTING).count()
+    }
 }
 
 /// What the user has said about the program.
@@ -118,6 +129,8 @@ pub(super) struct Judge {
     connections_max: u64,
     /// A scenario has waited in vain for a second lookup.
     never_asks_again: bool,
+    /// The lasting connections that the program restores without a DNS fault; 0 if it uses one connection at a time.
+    restored: usize,
 }
 
 /// Why a scenario ends before it has passed.
@@ -138,6 +151,7 @@ impl Judge {
             rules,
             connections_max: 1,
             never_asks_again: false,
+            restored: 0,
         }
     }
 
@@ -182,9 +196,14 @@ impl Judge {
                 self.until_working(stage, Phase::Started).await?
             }
             Scenario::Connect => {
-                self.start_undisturbed(stage).await?;
+                let at_start = self.start_undisturbed(stage).await?;
                 stage.take(Step::CloseConnections).await?;
-                self.until_working(stage, Phase::Closed).await?
+                let recovery = self.until_working(stage, Phase::Closed).await?;
+                if at_start.connections_max > 1 {
+                    let open = at_start.old_address.open.len();
+                    self.restored = self.count_restored(stage, open).await?;
+                }
+                recovery
             }
             Scenario::Start => {
                 stage.take(Step::AnswerServfail).await?;
@@ -224,18 +243,86 @@ impl Judge {
         if scenario == Scenario::DeadAddress && seen.fault_queries == 0 {
             return Ok(Outcome::NoQuery { waited: took });
         }
+        // The connections to the new address are never closed, so a pool would get no second chance there.
+        if !matches!(scenario, Scenario::Connect | Scenario::Move) {
+            self.until_restored(stage, phase).await?;
+        }
         Ok(Outcome::Passed {
             phase,
             took,
             fault_queries: seen.fault_queries,
+            kept: self.kept(scenario, &seen),
         })
     }
 
-    async fn start_undisturbed(&mut self, stage: &mut impl Stage) -> Result<(), Stop> {
+    async fn start_undisturbed(&mut self, stage: &mut impl Stage) -> Result<Seen, Stop> {
         stage.take(Step::StartProgram).await?;
         self.until_working(stage, Phase::Started).await?;
-        self.lives(stage, SETTLING, Phase::Started).await?;
-        Ok(())
+        self.lives(stage, SETTLING, Phase::Started).await
+    }
+
+    /// How many of the `open` connections, which were just closed, come back and last without a DNS fault. A pool that opens
+    /// connections on demand restores fewer. The count is repeated after the time of an outage, when a busy start is over.
+    async fn count_restored(&mut self, stage: &mut impl Stage, open: usize) -> Result<usize, Stop> {
+        let first = self.count_lasting(stage, open, Phase::Closed).await?;
+        if first == 0 {
+            return Ok(0);
+        }
+        self.lives(stage, OUTAGE, Phase::Closed).await?;
+        stage.take(Step::CloseConnections).await?;
+        self.count_lasting(stage, first, Phase::Closed).await
+    }
+
+    /// Waits until the program has as many lasting connections as it restores without a fault. While some are missing, all
+    /// are closed from time to time: a pool may grow only in the burst after that, but a dead thread stays dead.
+    async fn until_restored(&mut self, stage: &mut impl Stage, phase: Phase) -> Result<(), Stop> {
+        let began = Instant::now();
+        let mut found = 0;
+        loop {
+            found = found.max(self.count_lasting(stage, self.restored, phase).await?);
+            if found == self.restored {
+                return Ok(());
+            }
+            if began.elapsed() > self.rules.within {
+                return Err(Stop::With(Outcome::PartlyDead {
+                    phase,
+                    found,
+                    usual: self.restored,
+                    waited: self.rules.within,
+                }));
+            }
+            stage.take(Step::CloseConnections).await?;
+        }
+    }
+
+    /// The most lasting connections within [`RETURN_TIME`], up to `wanted`.
+    async fn count_lasting(
+        &mut self,
+        stage: &mut impl Stage,
+        wanted: usize,
+        phase: Phase,
+    ) -> Result<usize, Stop> {
+        let began = Instant::now();
+        let mut found = 0;
+        while found < wanted && began.elapsed() < RETURN_TIME {
+            sleep(INTERVAL).await;
+            let seen = self.look(stage, phase).await?;
+            found = found.max(seen.old_address.lasting());
+        }
+        Ok(found.min(wanted))
+    }
+
+    /// What `connect` has shown about the connections of the program, if that matters for the other scenarios.
+    fn kept(&self, scenario: Scenario, seen: &Seen) -> Option<Kept> {
+        if scenario != Scenario::Connect || self.rules.ends {
+            None
+        } else if self.restored > 0 {
+            Some(Kept::Restored(self.restored))
+        } else if seen.old_address.lasting() == 0 && !self.rules.has_request {
+            Some(Kept::Nothing)
+        } else {
+            None
+        }
     }
 
     /// Keeps the fault for [`OUTAGE`] from the first query that meets it, and heals it.
@@ -295,10 +382,10 @@ impl Judge {
         let is_new = |time: Option<Instant>| time.is_some_and(|time| time >= began);
         let (has_connection, has_exchange) = if phase == Phase::Moved {
             // The program can get there before the move is confirmed.
-            let traffic = seen.new_address;
+            let traffic = &seen.new_address;
             (traffic.connection.is_some(), traffic.exchange.is_some())
         } else {
-            let traffic = seen.old_address;
+            let traffic = &seen.old_address;
             (is_new(traffic.connection), is_new(traffic.exchange))
         };
         if !has_connection && is_new(seen.old_address.connection) {
@@ -398,6 +485,12 @@ const SETTLING: Duration = Duration::from_millis(500);
 
 /// How long the program must live after its recovery.
 const SURVIVAL: Duration = Duration::from_secs(1);
+
+/// The age from which a connection counts as lasting. One that has survived [`SURVIVAL`] has it.
+const LASTING: Duration = SURVIVAL;
+
+/// How long a closed connection has to come back and become lasting: enough for a pause of 5 s before each attempt.
+const RETURN_TIME: Duration = Duration::from_secs(7);
 
 /// Between two observations.
 const INTERVAL: Duration = Duration::from_millis(25);

@@ -28,6 +28,12 @@ enum Trait {
     FailsRequestsAfterFailure,
     /// Exits with this status after its first exchange.
     Job(u8),
+    /// Has a second connection, whose thread dies at a failed lookup if this is true.
+    Subscribes(bool),
+    /// Opens ten connections during this many seconds from its start, and later only one.
+    Pool(u64),
+    /// Each connection ends after its first exchange.
+    Brief,
 }
 
 #[derive(Copy, Clone, PartialEq)]
@@ -46,6 +52,7 @@ struct Simulation {
     connected_to: Option<Address>,
     has_failed: bool,
     queries: u64,
+    started: Instant,
     seen: Seen,
 }
 
@@ -109,6 +116,14 @@ impl Simulation {
         if self.program != Trait::GetsNoAnswer {
             traffic.exchange = traffic.connection;
         }
+        let count = match self.program {
+            Trait::Subscribes(dies) if !(dies && self.has_failed) => 2,
+            Trait::Pool(seconds) if self.started.elapsed().as_secs() < seconds => 10,
+            Trait::Brief => 0,
+            _ => 1,
+        };
+        traffic.open = vec![Instant::now(); count];
+        self.seen.connections_max = self.seen.connections_max.max(count as u64);
     }
 
     fn work(&mut self) {
@@ -127,6 +142,7 @@ impl Stage for Simulation {
         match step {
             Step::StartProgram => return Ok(()),
             Step::CloseConnections => {
+                self.seen.old_address.open.clear();
                 self.connected_to
                     .take_if(|address| *address == Address::Old);
                 return Ok(());
@@ -178,6 +194,7 @@ async fn outcomes(program: Trait, rules: Rules) -> Vec<(Scenario, Outcome)> {
             connected_to: None,
             has_failed: false,
             queries: 0,
+            started: Instant::now(),
             seen: Seen::default(),
         };
         let outcome = match judge.foresee(scenario) {
@@ -222,6 +239,34 @@ async fn each_bug_fails_its_scenarios() {
         (Trait::Caches(60), "...F??"),
     ] {
         assert_eq!(verdicts(program, SERVER).await, expected, "{program:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_connection_that_returns_without_a_fault_must_return_after_one() {
+    assert_eq!(verdicts(Trait::Subscribes(true), SERVER).await, ".F..FF");
+    for sound in [Trait::Subscribes(false), Trait::Pool(1), Trait::Pool(5)] {
+        assert_eq!(verdicts(sound, SERVER).await, "......", "{sound:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_program_that_keeps_no_connection_passes_with_a_doubt_and_its_output() {
+    let report = async |program, has_request| {
+        let rules = Rules {
+            has_request,
+            ..SERVER
+        };
+        let (scenario, outcome) = outcomes(program, rules).await.remove(0);
+        outcome.report(scenario, vec!["wrong password".to_owned()])
+    };
+    let doubtful = report(Trait::Brief, false).await;
+    assert_eq!(doubtful.verdict, Verdict::Passed);
+    assert!(doubtful.hints[0].contains("refused login"), "{doubtful:?}");
+    assert_eq!(doubtful.output, ["wrong password"]);
+
+    for (program, has_request) in [(Trait::Sound, false), (Trait::Brief, true)] {
+        assert_eq!(report(program, has_request).await.explanation(), [""; 0]);
     }
 }
 
@@ -292,7 +337,7 @@ async fn the_two_ways_to_miss_a_move_are_told_apart() {
         (Trait::KeepsAddress, "keeps the old address"),
     ] {
         let outcomes = outcomes(program, SERVER).await;
-        let report = outcomes[3].1.report(Scenario::Move);
+        let report = outcomes[3].1.report(Scenario::Move, Vec::new());
         assert!(report.hints[0].contains(bug), "{report:?}");
     }
 }
