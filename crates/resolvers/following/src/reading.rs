@@ -153,9 +153,12 @@ impl LastReading {
         }
 
         // Another machine may have disabled these lines: one that this one replaces, or the source of a copied file.
+        // Of an entry that was disabled twice, only the later mark shows that a file is not an older copy.
         for (key, number) in &entries.disabled {
             if !next.entries.contains(key) {
-                next.disabled.insert(key.clone(), Mark::Number(*number));
+                let mark = Mark::Number(*number);
+                let known = next.disabled.entry(key.clone()).or_insert(mark);
+                *known = mark.max(*known);
             }
         }
         next.forget_oldest();

@@ -33,6 +33,30 @@ fn an_old_file_does_not_wait_if_a_command_has_changed_its_name() {
 }
 
 #[test]
+fn an_older_copy_of_a_file_undoes_no_edit_although_it_has_an_earlier_mark_of_that_entry() {
+    let mut cluster = Cluster::default();
+    let file = format!("{NAS} {RADIO}");
+    let mut x = Resolver::new("x", &file, &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.save(NEW_NAS, &mut cluster);
+    x.run(&mut cluster);
+    x.comments.push(format!(
+        "#{NAS} # router-hosts 1: to enable it, remove only the first #"
+    ));
+    x.save(&file, &mut cluster);
+    y.run(&mut cluster);
+    assert_eq!(cluster.rows()[0], "nas.lan 10.0.0.7 resolver=x");
+
+    let marks_of_copy = x.marks.clone();
+    y.save(NEW_NAS, &mut cluster);
+    x.run(&mut cluster);
+    x.marks = marks_of_copy;
+    x.save(&file, &mut cluster);
+    assert_eq!(cluster.rows()[0], "nas.lan 10.0.0.17 resolver=y");
+    assert_eq!(x.file(), RADIO);
+}
+
+#[test]
 fn lines_that_are_typed_one_by_one_without_a_quorum_are_edits() {
     let mut cluster = Cluster::default();
     cluster.add(host("nas.lan", "10.0.0.7"));
