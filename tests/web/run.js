@@ -2,7 +2,7 @@
 //
 //   router-hosts dev --chaos --run npm --prefix tests/web test [-- WORDS IN THE NAME OF A TEST]
 //
-// ROUTER_HOSTS_WEB_TESTS=all adds the slow tests and all combinations of width and colour scheme.
+// ROUTER_HOSTS_WEB_TESTS=all adds the slow tests and all combinations of width and colour scheme; `core` runs those of CI.
 // ROUTER_HOSTS_WEB_SCREENSHOTS=DIR keeps a picture of each view, and of the page after a failure.
 // ROUTER_HOSTS_REQUIRE_BROWSER_TESTS=1 makes a missing tool a failure.
 
@@ -25,5 +25,9 @@ if (!process.env.ROUTER_HOSTS_WEB) {
 
 // The first file needs an empty cluster.
 // No name moves in the first minute after a restart, and the first invitation adds an authority: hence this order.
-for (const file of ['router-answers', 'access', 'names', 'rename', 'move', 'leases', 'answers', 'history', 'import', 'accidents', 'nodes', 'routers', 'checks', 'home', 'layout', 'setup', 'faults', 'invitation', 'forms', 'pair']) await import(`./${file}.test.js`);
+const files = ['router-answers', 'access', 'names', 'rename', 'move', 'leases', 'answers', 'history', 'import', 'accidents', 'nodes', 'routers', 'checks', 'home', 'layout', 'setup', 'faults', 'invitation', 'forms', 'pair'];
+// CI has time only for signing in, the edits of names, and saves that meet a fault.
+const inCi = ['router-answers', 'access', 'names', 'rename', 'move', 'faults'];
+const isCore = process.env.ROUTER_HOSTS_WEB_TESTS === 'core';
+for (const file of isCore ? inCi : files) await import(`./${file}.test.js`);
 await (await import('./browser.js')).runScenarios(process.argv.slice(2));
