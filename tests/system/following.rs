@@ -273,6 +273,16 @@ fn a_boot_with_a_generated_hosts_file_deletes_no_name_and_an_undo_lasts() {
         .unwrap();
     a.run(&format!("router-hosts undo {deletion}"));
     until_addresses(&a, "tv.lan", "10.0.0.8");
+
+    // A file from another machine lacks the comment of cloud-init, and the boot replaces it all the same.
+    a.run("echo 10.0.0.6 octo.lan >/etc/hosts; systemctl restart dnsmasq");
+    a.until("router-hosts host get octo.lan -f json | grep resolver=");
+    a.run(&format!(
+        "systemctl stop router-hosts; cat {template} >/etc/hosts
+        systemctl restart dnsmasq; systemctl restart router-hosts"
+    ));
+    a.until("router-hosts host get octo.lan -f json >/run/host && ! grep resolver= /run/host");
+    until_addresses(&a, "octo.lan", "10.0.0.6");
 }
 
 #[test]

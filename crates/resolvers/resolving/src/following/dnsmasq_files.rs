@@ -130,6 +130,7 @@ impl DnsmasqFiles {
         Some(Source {
             lists: options.map(with_others),
             own,
+            restored_at: self.hosts_writer(hosts_template.is_some()),
             hosts_template,
             gap: found.gap,
             draft: unloaded.is_some().then_some(present),
@@ -200,6 +201,14 @@ impl DnsmasqFiles {
             self.add_uci_settings(main, &mut found);
         }
         found
+    }
+
+    /// Beside cloud-init, who has written /etc/hosts. A change counts as a restore, which deletes no name: a boot replaces a
+    /// file of the user, too, and nothing in that file announces it.
+    fn hosts_writer(&self, is_generated: bool) -> Option<String> {
+        let has_cloud_init = self.below_root(Path::new(CLOUD_TEMPLATES)).is_dir();
+        let writer = if is_generated { "cloud-init" } else { "user" };
+        has_cloud_init.then(|| writer.to_owned())
     }
 
     /// The templates of cloud-init for all distributions, if it generates the /etc/hosts among `files`. One that cannot be

@@ -34,7 +34,7 @@ pub(crate) struct Source {
     /// All lists as they are now, if there is such a file.
     pub(crate) draft: Option<Vec<EntryList>>,
     pub(crate) loading: Loading,
-    /// For a router with a copy, a text that changes when its backup is restored.
+    /// A text that changes when the files are replaced: by the backup of a router with a copy, or by cloud-init.
     pub(crate) restored_at: Option<String>,
     pub(crate) provenance: Provenance,
     /// Grows with each change of settings that were restored or synced; 0 for edited ones.

@@ -15,7 +15,7 @@ pub(super) struct State {
     /// The lineage of the cluster, and the host key of a router; empty without a file. With another one, the files may be
     /// those of a blank machine.
     pub(super) begun_with: String,
-    /// That of the last reading. With another one, the files are those of a backup.
+    /// That of the last reading. With another one, the files were replaced, as by a backup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) restored_at: Option<String>,
     #[serde(flatten)]
