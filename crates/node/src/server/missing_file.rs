@@ -107,7 +107,6 @@ async fn write_missing_file(
             environment,
             Arc::default(),
             &watch::Sender::default(),
-            &watch::Sender::default(),
         ),
     );
     let done = async {

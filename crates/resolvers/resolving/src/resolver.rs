@@ -615,10 +615,6 @@ impl Rounds<'_> {
             self.task
                 .state
                 .send_modify(|state| state.unanswered = unanswered);
-        } else {
-            self.task
-                .state
-                .send_modify(|state| state.queried = Some(revision));
         }
     }
 
