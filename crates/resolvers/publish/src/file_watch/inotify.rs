@@ -161,7 +161,7 @@ impl Instance {
                     break;
                 }
             }
-            // Meanwhile the kernel queues the events, and wakes nobody.
+            // The kernel queues further events during this pause, without waking the thread.
             thread::sleep(pace.delay(Instant::now()).max(BATCH_PAUSE));
         }
     }
