@@ -127,6 +127,17 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     a.run("sed -i 's/^192.168.1.11 a.*/127.0.1.1 a/' /etc/hosts");
     a.until("grep '^192.168.1.11 a' /etc/hosts");
 
+    // The name in the file of another machine does not get it, with or without that machine's correction.
+    a.run("hostname a; router-hosts host add shed 192.168.1.14");
+    for line in [
+        "192.168.1.14 shed # 127.0.1.1 before router-hosts dns connect",
+        "127.0.1.1 shed",
+    ] {
+        a.run(&format!("sed -i 's/^192.168.1.11 a.*/{line}/' /etc/hosts"));
+        a.until("grep '^192.168.1.11 a' /etc/hosts");
+        until_addresses(&a, "a. shed.", "192.168.1.11 192.168.1.14");
+    }
+
     a.run("router-hosts host update nas.lan --ip 10.0.0.7");
     a.run("router-hosts host update apps.lan --ip 10.0.0.9");
     until_no_problem(&a, "FOLLOW_OLD_COPY");

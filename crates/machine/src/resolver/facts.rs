@@ -13,7 +13,7 @@ use super::editors::pihole::lines::PiHoleLines;
 use super::find::Resolver;
 use super::kinds::unbound::UnboundFacts;
 use super::line_store::LineStore;
-use super::{Connect, DNS_PORT, Kind, leases, settings};
+use super::{Connect, DNS_PORT, Kind, leases, own_line, settings};
 use crate::system::files;
 use crate::system::files::published;
 use crate::system::{is_openwrt, own_node::OwnNode};
@@ -72,6 +72,8 @@ pub(super) struct System {
     pub(super) leftover_leases: Option<PathBuf>,
     /// The beginning of /etc/hosts.
     pub(super) hosts_text: String,
+    /// The host name, if the line with the machine's name in that file is that of another machine.
+    pub(super) name_instead: Option<String>,
     /// Whether that file is in UTF-8.
     pub(super) can_edit_hosts: bool,
     /// The hooks in the block whose resolver does not run.
@@ -247,11 +249,14 @@ impl System {
             .unbound
             .as_ref()
             .and_then(|_| Resolver::native(Kind::with_local_data()?)?.address());
+        let hosts_text = settings::text(Path::new(SYSTEM_HOSTS));
+        let written = additions.own_address();
         Self {
             is_openwrt: is_openwrt(),
             is_image: is_image(),
             leftover_leases: leases::leftover_file(resolver, &node.config),
-            hosts_text: settings::text(Path::new(SYSTEM_HOSTS)),
+            name_instead: own_line::name_instead(&hosts_text, &node.config.name, written),
+            hosts_text,
             can_edit_hosts: files::read(Path::new(SYSTEM_HOSTS)).is_ok(),
             idle_hooks: additions
                 .reload_hooks()

@@ -13,6 +13,29 @@ pub fn find(text: &str) -> Option<(&str, &str)> {
     words.next().zip(words.next())
 }
 
+/// Whether the line has one of these `names`, with any domain.
+pub fn has_name(text: &str, names: &[&str]) -> bool {
+    let first_label = |name: &str| name.split('.').next().map(str::to_ascii_lowercase);
+    let wanted = Vec::from_iter(names.iter().map(|name| first_label(name)));
+    let entry = line(text).and_then(|(_, line)| line.split('#').next());
+    let mut present = entry.unwrap_or_default().split_whitespace().skip(1);
+    present.any(|name| wanted.contains(&first_label(name)))
+}
+
+/// The text in which the line is a comment, with Debian's line for `name` below it; `None` without such a line.
+pub fn with_name(text: &str, name: &str) -> Option<String> {
+    let text = moved_back(text)?;
+    let (start, line) = line(&text)?;
+    let (before, rest) = text.split_at(start);
+    let after = rest.strip_prefix(line)?;
+    let entry = line.trim_end_matches(OWN_NAME_MARK);
+    Some(format!(
+        "{before}#{entry}{OF_OTHER_MACHINE}\n{LOOPBACK} {name}{after}"
+    ))
+}
+
+const OF_OTHER_MACHINE: &str = " # disabled by router-hosts: the line of another machine";
+
 /// The comment in the place of a line that has moved.
 const MOVED: &str = "# router-hosts dns connect has moved the line of 127.0.1.1 to the end\n";
 
@@ -120,5 +143,17 @@ mod tests {
         let moved = with_address(&first, Some("10.0.0.3")).unwrap();
         assert_eq!(find(&moved), Some(("10.0.0.3", "attic.lan")));
         assert_eq!(with_address(&moved, None), Some(before));
+    }
+
+    #[test]
+    fn the_line_of_another_machine_stays_as_a_comment() {
+        let of_attic = format!("10.0.0.2 Attic.lan nas # shed{OWN_NAME_MARK}\n::1 d\n");
+        assert!(has_name(&of_attic, &["shed", "attic"]));
+        assert!(!has_name(&of_attic, &["shed"]));
+
+        let of_shed = with_name(&of_attic, "shed").unwrap();
+        let comment = format!("#10.0.0.2 Attic.lan nas # shed{OF_OTHER_MACHINE}");
+        assert_eq!(of_shed, format!("{comment}\n127.0.1.1 shed\n::1 d\n"));
+        assert_eq!(find(&of_shed), Some((LOOPBACK, "shed")));
     }
 }

@@ -1,12 +1,11 @@
 //! Writes the additions. A file exists before a line of a resolver names it, and until no line does.
 
 use super::{Additions, DNSMASQ_FILE, SERVERS_FILE, directories, in_container, names, unbound};
-use crate::resolver::Kind;
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
+use crate::resolver::{Kind, own_line};
 use crate::system::files::{read, unusable, write};
 use crate::system::own_node::load;
 use dnsmasq::SYSTEM_HOSTS;
-use publish::own_name;
 use reports::failure::{Failure, reasons};
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -61,7 +60,7 @@ impl Additions {
         let mut changed = self.replace_settings(old, edits)?;
         if self.own_address().or(old.own_address()).is_some() {
             // AdGuard Home watches the file.
-            let is_changed = set_own_address(self.own_address())?;
+            let is_changed = self.write_own_line(old)?;
             let readers = Kind::all()
                 .filter(|kind| kind.profile().serves_own_line && kind.has_dnsmasq() && kind.runs());
             changed.note(readers, is_changed);
@@ -87,6 +86,17 @@ impl Additions {
             changed.edit_lines(store, edit)?;
         }
         Ok(changed)
+    }
+
+    /// Gives the machine's own line the recorded address, or else its first one. Returns whether the file has changed.
+    fn write_own_line(&self, old: &Self) -> Result<bool, Failure> {
+        let path = Path::new(SYSTEM_HOSTS);
+        let text = read(path)?.unwrap_or_default();
+        let name = own_line::name_instead(&text, &load(&self.path)?.name, old.own_address());
+        match own_line::with_address(&text, name.as_deref(), self.own_address()) {
+            Some(text) => write(path, Some(&text)),
+            None => Ok(false),
+        }
     }
 
     fn write_files(&self, old: &Self, changed: &mut Changed) -> Result<(), Failure> {
@@ -161,15 +171,6 @@ impl Additions {
             in_container::remove_copies(&left)?;
         }
         Ok(())
-    }
-}
-
-/// Gives the machine's own line this address, or else its first one. Returns whether the file has changed.
-fn set_own_address(address: Option<&str>) -> Result<bool, Failure> {
-    let path = Path::new(SYSTEM_HOSTS);
-    match read(path)?.and_then(|text| own_name::with_address(&text, address)) {
-        Some(text) => write(path, Some(&text)),
-        None => Ok(false),
     }
 }
 

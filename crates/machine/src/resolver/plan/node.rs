@@ -236,7 +236,7 @@ impl Planner<'_> {
         {
             if address.to_string() != present {
                 self.step(Step::OwnAddress {
-                    name: name.to_owned(),
+                    name: facts.system.name_instead.as_deref().unwrap_or(name).into(),
                     address,
                 });
                 let container = facts.resolver.container.as_ref();

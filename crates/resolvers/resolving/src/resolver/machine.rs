@@ -15,6 +15,7 @@ use publish::resolver_settings::{
 use publish::tick;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeMap;
+use std::fmt::{self, Display, Formatter};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -100,13 +101,14 @@ impl ResolverCheck {
             let follows = found.as_ref().is_some_and(|found| {
                 !found.settings.has_dhcp() && !found.settings.is_on(Switch::NoResolv)
             });
+            let host_name = self.comparer.machine.clone();
             let look = move || {
                 let listed = found.as_ref().and_then(|it| only_listed(&it.settings));
                 let lacks =
                     listed.map(|it| lacks_upstream(&it, &own_addresses(), &mut had_upstream));
                 let servers = found.iter().flat_map(|it| upstream_addresses(&it.settings));
                 let servers = servers.map(|ip| ip.to_string()).collect();
-                let own_name = machine.wrong_own_name(found.as_deref());
+                let own_name = machine.wrong_own_name(found.as_deref(), &host_name);
                 (own_name, (servers, lacks == Some(true)), had_upstream)
             };
             let (mut own_name, upstream);
@@ -124,10 +126,7 @@ impl ResolverCheck {
             }
             self.state.send_modify(|it| {
                 (it.upstream_servers, it.lacks_upstream) = upstream;
-                it.missing_steps =
-                    Vec::from_iter(own_name.map(|WrongOwnName { name, present, own }| {
-                        format!("gives devices {present} for {name} instead of {own}")
-                    }));
+                it.missing_steps = Vec::from_iter(own_name.map(|wrong| wrong.to_string()));
                 if self.comparer.lacks_local_data {
                     it.missing_steps.push(LACKS_LOCAL_DATA.to_owned());
                 }
@@ -215,12 +214,27 @@ impl ResolverCheck {
 struct WrongOwnName {
     name: String,
     present: String,
-    own: IpAddr,
+    /// `None` if the name is that of another machine.
+    own: Option<IpAddr>,
+}
+
+impl Display for WrongOwnName {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write!(f, "gives devices {} for {}", self.present, self.name)?;
+        match self.own {
+            Some(own) => write!(f, " instead of {own}"),
+            None => write!(f, " from another machine's line in {SYSTEM_HOSTS}"),
+        }
+    }
 }
 
 impl Machine {
     /// Pi-hole ignores the line with the name of its machine.
-    fn wrong_own_name(&self, found: Option<&ResolverSettings>) -> Option<WrongOwnName> {
+    fn wrong_own_name(
+        &self,
+        found: Option<&ResolverSettings>,
+        host_name: &str,
+    ) -> Option<WrongOwnName> {
         let file = Path::new(SYSTEM_HOSTS);
         let is_served = found.map_or(self.writes_system_hosts, |it| {
             !it.is_pihole && it.settings.reads(file)
@@ -228,10 +242,11 @@ impl Machine {
         let own = self.address.filter(|_| is_served)?;
         let hosts = text(file);
         let (present, name) = own_name::find(&hosts)?;
+        let is_own = present == own_name::LOOPBACK || own_name::has_name(&hosts, &[host_name]);
         (present != own.to_string()).then(|| WrongOwnName {
             name: name.to_owned(),
             present: present.to_owned(),
-            own,
+            own: is_own.then_some(own),
         })
     }
 }
