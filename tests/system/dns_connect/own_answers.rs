@@ -78,3 +78,22 @@ fn a_new_address_selects_the_host_of_its_family() {
         &["2 hosts are named"],
     );
 }
+
+#[test]
+fn a_moved_alias_loses_its_old_address_beside_a_static_lease_with_a_lease_time() {
+    let machine = with_dnsmasq(
+        "dhcp-host=02:00:00:00:00:11,192.168.1.11,pi1,2m dhcp-host=02:00:00:00:00:12,192.168.1.12,pi2,2m \
+        domain=lan expand-hosts dhcp-range=192.168.1.101,192.168.1.200 dhcp-leasefile=/run/leases",
+    );
+    machine.run(&format!(
+        "printf '192.168.1.11 pi pi1\\n192.168.1.12 pi pi2\\n' >>/etc/hosts; systemctl restart dnsmasq; {INIT} --connect"
+    ));
+    machine.until("router-hosts host update pi2 --ip 192.168.1.232 --move");
+    answers(&machine, "pi2.lan", "192.168.1.232");
+
+    // The node has now read the leases without the lines, and has taken neither for an edit.
+    status_with(&machine, "because the cluster cannot store");
+    answers(&machine, "pi2.lan", "192.168.1.232");
+    answers(&machine, "pi1.lan", "192.168.1.11");
+    machine.run("[ $(router-hosts host list -f table | grep -c '^192.* pi.lan ') = 2 ]");
+}

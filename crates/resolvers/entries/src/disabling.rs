@@ -212,7 +212,7 @@ impl<'a> EntryGroups<'a> {
 }
 
 /// Gives an obstacle to each group with a static lease that stays, unless it has other entries that can go alone. They
-/// cannot if the lease would then get a new key, which the follower would take for an edit.
+/// cannot if the lease would then give a name new data, which the follower would take for an edit.
 fn fix_groups_of_leases<K: IntoIterator<Item = String>>(
     by_id: &mut BTreeMap<u32, Group>,
     items: &Items<'_>,
@@ -234,13 +234,18 @@ fn fix_groups_of_leases<K: IntoIterator<Item = String>>(
     }
 
     for row in Reading::without(items, &beside_leases, Cluster::default())?.hosts {
-        if let Some(group) = by_id.get_mut(&group_of.of_item(row.place.line))
-            && group.has_lease_with_options
-            && group.obstacle.is_none()
-            && keys(&row.host)
-                .into_iter()
-                .any(|key| !group.keys.contains(&key))
-        {
+        let Some(group) = by_id.get_mut(&group_of.of_item(row.place.line)) else {
+            continue;
+        };
+        // The key of an alias has no MAC, and the name of the lease may have been one.
+        let as_alias = HostFields {
+            mac: None,
+            ..row.host.clone()
+        };
+        let mut both_keys = keys(&row.host).into_iter().zip(keys(&as_alias));
+        let is_new = both_keys
+            .any(|(key, of_alias)| !group.keys.contains(&key) && !group.keys.contains(&of_alias));
+        if is_new && group.has_lease_with_options && group.obstacle.is_none() {
             group.obstacle = Some(LEASE_WITH_OPTIONS.to_owned());
         }
     }

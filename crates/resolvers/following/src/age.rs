@@ -80,7 +80,8 @@ impl<'a> Ages<'a> {
         let is_seen = stored.entries.contains(&name.key)
             || self.unmarked.contains(name.key.as_str())
             || (name.is_alias() && self.unmarked_names.contains(&name.set.name))
-            || stored.had_as_outdated_alias(&name.entry.fields);
+            || stored.had_as_outdated_alias(&name.entry.fields)
+            || stored.had_as_outdated_lease(name);
         // A DHCP server that is switched on shows the static leases that it has had all along.
         let is_uncovered = stored.lacks_dhcp && name.entry.fields.mac.is_some();
         if is_seen {
@@ -100,7 +101,9 @@ impl<'a> Ages<'a> {
         self.follower.stored().is_none_or(|stored| {
             let is_judged =
                 stored.entries.contains(&name.key) && !stored.waiting.contains_key(&name.key);
-            !is_judged && !stored.had_as_outdated_alias(&name.entry.fields)
+            !is_judged
+                && !stored.had_as_outdated_alias(&name.entry.fields)
+                && !stored.had_as_outdated_lease(name)
         })
     }
 }

@@ -6,7 +6,7 @@ use hosts::{HostFields, Hostname, RecordName};
 use serde::{Deserialize, Serialize};
 
 use crate::entries::{Entries, ROWS_MAX};
-use crate::keys::{EntryName, keys, name_in};
+use crate::keys::{EntryName, data_key, keys, name_in};
 
 mod format_17;
 
@@ -200,6 +200,17 @@ impl LastReading {
     /// The same for an outdated target.
     pub(crate) fn had_as_outdated_alias(&self, entry: &HostFields) -> bool {
         has_alias(&self.outdated, entry)
+    }
+
+    /// Whether `name` is that of a static lease which the reading had in the outdated row of a hosts line, as an alias.
+    pub(crate) fn had_as_outdated_lease(&self, name: &EntryName<'_>) -> bool {
+        let lease = &name.entry.fields;
+        let Some(mac) = lease.mac else {
+            return false;
+        };
+        let ending = format!(" {} {mac}", lease.data);
+        self.outdated.contains(&data_key(&name.set, lease))
+            && self.outdated.iter().any(|key| key.ends_with(&ending))
     }
 
     fn forget_oldest(&mut self) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use entries::{
     Cluster, Disabling, EntryGroups, SettingsFile, Syntax, disabled_again, own_rows, restored,
 };
-use hosts::{Address, HostFields};
+use hosts::{Address, HostFields, RecordName};
 
 fn file(path: &str, syntax: Syntax, text: &str) -> SettingsFile {
     SettingsFile {
@@ -18,10 +18,11 @@ fn file(path: &str, syntax: Syntax, text: &str) -> SettingsFile {
 
 /// As the keys of the follower.
 fn keys(row: &HostFields) -> Vec<String> {
-    let mac = row.mac.map(|mac| format!(" {mac}")).unwrap_or_default();
-    let sets = row.record_sets();
-    sets.map(|set| format!("{} {}{mac}", set.name, row.data))
-        .collect()
+    let key = |name: RecordName| match row.mac {
+        Some(mac) if name.hostname == row.hostname => format!("{name} {} {mac}", row.data),
+        _ => format!("{name} {}", row.data),
+    };
+    row.record_sets().map(|set| key(set.name)).collect()
 }
 
 fn groups<'a>(files: &'a [SettingsFile], cluster: Cluster<'_>) -> EntryGroups<'a> {
@@ -106,10 +107,10 @@ fn a_static_lease_with_options_stays_alone_unless_it_would_look_new() {
         ]
     };
     let usual = Cluster::default();
-    for line in ["10.0.0.7 nas", "10.0.0.7 nas.lan nas"] {
+    for line in ["10.0.0.7 nas", "10.0.0.7 nas.lan nas", "10.0.0.7 box nas"] {
         let both = files(line);
         assert_eq!(obstacle(&both, usual, "nas"), None, "{line}");
-        let plan = disable(&both, &["nas", "nas.lan"]);
+        let plan = disable(&both, &["nas", "nas.lan", "box", "box.lan"]);
         assert_eq!(disabled_entries(&plan), [line]);
     }
     assert!(obstacle(&files(""), usual, "nas").is_some());
