@@ -104,6 +104,14 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await open(page, 'names');
   await api('PATCH', '/users/guest', { role: 'editor' });
   await button(page, 'New name').waitFor();
+
+  // The role changes between the answer to that question and the new stream.
+  await page.route('**/events', async (route) => {
+    await api('PATCH', '/users/guest', { role: 'viewer' });
+    await route.continue();
+  }, { times: 1 });
+  await api('PATCH', '/users/guest', { role: 'admin' });
+  await button(page, 'New name').waitFor({ state: 'detached' });
   await api('DELETE', '/users/guest');
   await button(page, 'Sign in').waitFor();
 });

@@ -49,11 +49,17 @@ function listen() {
     disconnect();
     retry = setTimeout(() => connect(!hasEvents), hasEvents ? 0 : RECONNECT_MS);
   }
+  // The stream does not end for a role that has changed before it began.
+  async function confirmRole() {
+    const role = await call('/me?optional=true').then(({ data: me }) => me?.role, () => undefined);
+    if (role !== state.me?.role && source.readyState === EventSource.OPEN) reconnect();
+  }
   /** @param {string} name @param {(data: any) => void} handle */
   const on = (name, handle) =>
     source.addEventListener(name, (event) => {
       // Changes may have been missed, and a new cluster has lower revisions.
       if (!hasEvents && !isFirst) Object.assign(state, { epoch: state.epoch + 1, revision: 0, changes: [] });
+      if (!hasEvents) confirmRole();
       hasEvents = true;
       clearTimeout(silence);
       silence = setTimeout(reconnect, SILENCE_MS_MAX);
