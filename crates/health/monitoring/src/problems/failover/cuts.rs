@@ -100,7 +100,7 @@ pub(in super::super) mod tests {
 
     /// The same verdicts, as those of node 1 in Berlin, which decides alone.
     fn alone(hosts: Projection) -> Arc<Projection> {
-        let site = "berlin".parse().ok();
+        let site = Some("berlin".parse().unwrap());
         let own = OwnVerdicts {
             node: 1,
             name: "a1".into(),
