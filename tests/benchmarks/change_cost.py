@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what an import and one change cost a node and its resolver.
 
-    tests/benchmarks/change_cost.py BINARY [--names 10000 100000] [--resolvers unbound dnsmasq] [--limit-mib 128] [--series]
+    tests/benchmarks/change_cost.py BINARY [--names 10000 100000] [--resolvers unbound dnsmasq] [--limit-mib 128]
 
 Each row is a new node with a real resolver on loopback, which asks only that node. Unbound gets local data and the zone
 `lan`, as after `dns connect`. With `--domain example.com`, the names are outside that zone.
@@ -9,10 +9,6 @@ Each row is a new node with a real resolver on loopback, which asks only that no
 CPU times are seconds of node + resolver, until both are idle. `store` is the part of the import that the state store takes.
 The change is the median of three new addresses. The gap is the longest time without an answer during those changes, for a
 device that asks every 5 ms. Memory is the node's private memory (RssAnon) in MiB: its peak in the import and in the changes.
-
-`--series` measures a script instead, with a dnsmasq that also has a wildcard and a CNAME: the median seconds of 10
-`host add --wait=answering`, the lines that dnsmasq logs for one, and the reloads a second while nobody waits.
-It lacks the `address=` line of `dns connect`, whose 39 routes make dnsmasq log more.
 """
 
 import argparse
@@ -31,7 +27,6 @@ from pathlib import Path
 
 WAIT_SECONDS_MAX = 120
 ROW = "{:<9}{:>8}{:>14}{:>7}{:>14}{:>8}{:>12}{:>12}{:>10}"
-SERIES_ROW = "{:>8}{:>9}{:>7}{:>9}"
 
 
 def run(*command):
@@ -117,29 +112,20 @@ def dnsmasq(directory, port, node_port):
     return arguments, f'[[hooks.on_success]]\nname = "reload"\ncommand = "kill -HUP $(cat {directory}/pid)"\n'
 
 
-def dnsmasq_with_records(directory, port, node_port):
-    """As `dnsmasq`, with a servers file and a log file."""
-    arguments, settings = dnsmasq(directory, port, node_port)
-    arguments.remove("--log-facility=-")
-    (directory / "servers").touch()
-    arguments += [f"--log-facility={directory}/log", f"--servers-file={directory}/servers"]
-    return arguments, f'servers_file = "{directory}/servers"\n{settings}'
-
-
 RESOLVERS = {"unbound": unbound, "dnsmasq": dnsmasq}
 
 
 class Machine:
     """A node and its resolver, which end with `stack`."""
 
-    def __init__(self, stack, options, resolver, configure):
+    def __init__(self, stack, options, resolver):
         self.stack = stack
         self.binary = options.binary
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.directory.chmod(0o755)
         self.port = free_port()
         node_port = free_port()
-        arguments, settings = configure(self.directory, self.port, node_port)
+        arguments, settings = RESOLVERS[resolver](self.directory, self.port, node_port)
 
         places = ["--dir", self.directory / "node", "--hosts", self.directory / "hosts", "--address", f"127.0.0.1:{free_port()}"]
         run(self.binary, "cluster", "init", "--no-service", "--no-connect", *places)
@@ -203,36 +189,10 @@ def median_cpu(results):
     return " + ".join(f"{statistics.median(result[part] for result in results):.2f}" for part in ("node", "resolver"))
 
 
-def import_file(machine, count, domain):
-    """The file, and its names with their addresses."""
+def measure_row(machine, count, domain):
     hosts = [(f"host-{number}.{domain}", socket.inet_ntoa(((10 << 24) + number + 1).to_bytes(4, "big"))) for number in range(count)]
     file = machine.directory / "import.hosts"
     file.write_text("".join(f"{address} {name}\n" for name, address in hosts))
-    return file, hosts
-
-
-def measure_series(machine, count, domain):
-    machine.client("host", "import", import_file(machine, count, domain)[0])
-    machine.client("record", "add", "*.apps.lan", "A", "10.255.0.1")
-    machine.client("record", "add", "www.lan", "CNAME", "first.lan", "--wait=answering")
-    until("node and resolver are idle", machine.is_idle)
-    log = machine.directory / "log"
-    seconds, lines = [], []
-    for number in range(10):
-        began, before = time.monotonic(), log.read_text().count("\n")
-        machine.client("host", "add", f"awaited-{number}.lan", f"10.255.2.{number + 1}", "--wait=answering")
-        seconds.append(time.monotonic() - began)
-        lines.append(log.read_text().count("\n") - before)
-
-    began, before = time.monotonic(), log.read_text().count("/hosts - ")
-    for number in range(30):
-        machine.client("host", "add", f"plain-{number}.lan", f"10.255.3.{number + 1}")
-    reloads = (log.read_text().count("/hosts - ") - before) / (time.monotonic() - began)
-    return f"{statistics.median(seconds):.2f}", statistics.median_low(lines), f"{reloads:.1f}"
-
-
-def measure_row(machine, count, domain):
-    file, hosts = import_file(machine, count, domain)
     imported = machine.measure(*hosts[-1], "host", "import", file)
     store = machine.store_seconds()
 
@@ -252,22 +212,13 @@ def main():
     parser.add_argument("--resolvers", nargs="+", choices=RESOLVERS, default=list(RESOLVERS))
     parser.add_argument("--domain", choices=["lan", "example.com"], default="lan")
     parser.add_argument("--limit-mib", type=int, default=0, help="the memory limit of the node")
-    parser.add_argument("--series", action="store_true")
     options = parser.parse_args()
-
-    if options.series:
-        print(SERIES_ROW.format("names", "seconds", "lines", "reloads"))
-        for count in options.names:
-            with ExitStack() as stack:
-                machine = Machine(stack, options, "dnsmasq", dnsmasq_with_records)
-                print(SERIES_ROW.format(count, *measure_series(machine, count, options.domain)), flush=True)
-        return
 
     print(ROW.format("resolver", "names", "import CPU", "store", "change CPU", "gap ms", "import MiB", "change MiB", "estimate"))
     for resolver in options.resolvers:
         for count in options.names:
             with ExitStack() as stack:
-                row = measure_row(Machine(stack, options, resolver, RESOLVERS[resolver]), count, options.domain)
+                row = measure_row(Machine(stack, options, resolver), count, options.domain)
                 print(ROW.format(resolver, count, *row), flush=True)
 
 

@@ -27,7 +27,7 @@ def running():
 def counters(process):
     """The wakeups and the nanoseconds of CPU time of each thread, by its id."""
     found = {}
-    for thread in Path(f"/proc/{process}/task").iterdir():
+    for thread in Path(f"/proc/{process}/task").glob("*"):
         try:
             status = dict(line.split(":", 1) for line in (thread / "status").read_text().splitlines())
             nanoseconds = int((thread / "schedstat").read_text().split()[0])
@@ -47,6 +47,7 @@ def main():
     if not processes:
         parser.error("router-hosts does not run on this machine")
 
+    commands = {process: Path(f"/proc/{process}/cmdline").read_text().split("\0")[1:3] for process in processes}
     first = {process: counters(process) for process in processes}
     last = {process: {} for process in processes}
     # A thread for blocking work ends after 10 idle seconds, and its counters with it.
@@ -62,7 +63,7 @@ def main():
             wakeups_before, nanoseconds_before = first[process].get(thread, (0, 0))
             wakeups += wakeups_now - wakeups_before
             nanoseconds += nanoseconds_now - nanoseconds_before
-        command = " ".join(Path(f"/proc/{process}/cmdline").read_text().split("\0")[1:3])
+        command = " ".join(commands[process])
         cpu_ms = nanoseconds / 1e6 * 60 / arguments.seconds
         print(f"| {process} `{command}` | {wakeups / arguments.seconds:.1f} | {cpu_ms:.0f} |")
 

@@ -1,8 +1,9 @@
-//! Prints how long the commands of the quick start take, an edit in one resolver to the other one, and a machine from its
-//! power-on to its first answer.
+//! Prints how long the commands of the quick start take, and what its pair costs for a change and at rest. Also times an edit
+//! in one resolver to the other one, and a machine from its power-on to its first answer.
 //!
 //! `ROUTER_HOSTS_OUTAGES` sets the number of runs. No time makes the test fail, but a missing answer does.
 
+use std::process::Command;
 use std::thread;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -33,8 +34,54 @@ fn the_quick_start_leads_to_answers_at_the_virtual_ip() {
     lan.until_answer(&[VIP, ATTIC, CELLAR], "nas.lan", "192.168.1.8");
     until_redundant(&cellar);
     type_timed(&cellar, "doctor || true", "");
+    report_idle_cost(&lan);
+    report_series(&attic);
     type_timed(&cellar, "cluster leave --yes", "");
     lan.until_answer(&[VIP], "nas.lan", "192.168.1.8");
+}
+
+/// Prints the cost of all processes of router-hosts, so no other test may run, and the queries that go upstream meanwhile.
+fn report_idle_cost(lan: &Lan) {
+    let forwarded = || {
+        let counters =
+            format!("for at in {ATTIC} {CELLAR}; do dig +short @$at chaos txt servers.bind; done");
+        lan.device().run(&counters).replace('\n', " ")
+    };
+    let seconds = 20 * test_support::number("ROUTER_HOSTS_OUTAGES", 1_u32);
+    let before = forwarded();
+    let script = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/benchmarks/idle.py"
+    );
+    let mut measure = Command::new(script);
+    measure.args(["--seconds", &seconds.to_string()]);
+    assert!(measure.status().unwrap().success());
+    eprintln!(
+        "forwarded and failed queries: {before}; after {seconds} s: {}",
+        forwarded()
+    );
+}
+
+/// Prints the cost of each change in a script that waits for the answers. The job first gets time for the wildcard's line.
+fn report_series(machine: &Debian<'_>) {
+    machine.run(
+        "router-hosts record add '*.apps.lan' A 192.168.1.9
+        router-hosts record add www.lan CNAME nas.lan --wait=answering; sleep 10",
+    );
+    let journal_lines = || machine.run("journalctl -q").lines().count();
+    let before = journal_lines();
+    let milliseconds = machine.run(
+        "for number in $(seq 10); do
+            begun=$(date +%s%3N)
+            router-hosts host add pc$number.lan 192.168.2.$number --wait=answering >/dev/null
+            echo $(($(date +%s%3N) - begun))
+        done",
+    );
+    let seconds = milliseconds
+        .lines()
+        .map(|line| line.parse::<f64>().unwrap() / 1e3);
+    report("host add --wait=answering", seconds.collect());
+    eprintln!("journal lines for 10 changes: {}", journal_lines() - before);
 }
 
 /// Runs `router-hosts` with `words` in a terminal. Prints each line and each label of a spinner with its second, and

@@ -9,6 +9,7 @@ use crate::resolver::ResolverState;
 use crate::routers::Watched;
 use crate::watchers::Watchers;
 use cluster::clock_skew::Clocks;
+use hosts::Revision;
 use hosts::failover::{Own, Site, Target};
 use proto::cluster::{DnsPort, LeaseStatus, LowSpace, ReservationFile, Services, VirtualAddress};
 use publish::Published;
@@ -101,6 +102,8 @@ pub struct StatusBoard {
     pub sinks: Watchers,
     /// Port: the certificates with which clients call this node.
     pub client_certificates: Arc<ClientCertificates>,
+    /// Waits for the resolver: the last revision that one has seen answered. The hooks read it.
+    pub answered: watch::Sender<Revision>,
     /// DNS port: the refused updates of valid keys.
     pub key_refusals: Arc<KeyRefusals>,
     /// Store: the sizes on this node's disk, and the duration of flushes.

@@ -26,6 +26,8 @@ pub struct ResolverState {
     pub address: SocketAddr,
     /// The newest revision whose check has ended; `None` before the first.
     pub answered: Option<Revision>,
+    /// The newest revision with right answers to queries. A change of no name is `answered` without one.
+    pub queried: Option<Revision>,
     /// The host that the resolver has answered rightly last.
     pub answered_host: Option<Hostname>,
     /// Whether the check waits for right answers to a change.
@@ -121,6 +123,7 @@ impl ResolverState {
         Self {
             address,
             answered: None,
+            queried: None,
             answered_host: None,
             is_checking: true,
             is_confirming: false,

@@ -3,6 +3,7 @@
 use crate::server::Environment;
 use cluster::tasks::Tasks;
 use futures::FutureExt as _;
+use hosts::Revision;
 use monitoring::alarms::hook_task::AlarmOptions;
 use monitoring::alarms::{Seen, TextFile, hook_task};
 use node_config::config::Config;
@@ -19,6 +20,8 @@ pub(super) struct HookChannels {
     pub(super) reports: watch::Sender<Vec<HookReport>>,
     /// Notified by the resolver check.
     pub(super) run_again: Arc<Notify>,
+    /// Set by the waits for the resolver.
+    pub(super) answered: watch::Sender<Revision>,
 }
 
 impl HookChannels {
@@ -30,9 +33,13 @@ impl HookChannels {
         written: watch::Receiver<Published>,
         lease_file: &watch::Sender<LeaseFileState>,
     ) {
-        let Self { reports, run_again } = self;
+        let Self {
+            reports,
+            run_again,
+            answered,
+        } = self;
         let shell = Arc::clone(&environment.shell);
-        let options = hook_options(config, environment, run_again, lease_file);
+        let options = hook_options(config, environment, run_again, &answered, lease_file);
         tasks.spawn("hooks", |stop| {
             hooks::run(stop, written, reports, shell, options).map(Ok)
         });
@@ -63,10 +70,12 @@ pub(super) fn hook_options(
     config: &Config,
     environment: &Environment,
     run_again: Arc<Notify>,
+    answered: &watch::Sender<Revision>,
     lease_file: &watch::Sender<LeaseFileState>,
 ) -> HookOptions {
     HookOptions {
         run_again,
+        answered: answered.subscribe(),
         lease_file: lease_file.subscribe(),
         hooks: config.hooks.clone(),
         node: config.name.clone(),

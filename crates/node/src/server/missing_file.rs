@@ -107,6 +107,7 @@ async fn write_missing_file(
             environment,
             Arc::default(),
             &watch::Sender::default(),
+            &watch::Sender::default(),
         ),
     );
     let done = async {

@@ -111,6 +111,7 @@ pub(super) fn build(
         services: senders.services.subscribe(),
         sinks: Watchers::default(),
         client_certificates: Arc::new(ClientCertificates::open(clients)),
+        answered: channels.hooks.answered.clone(),
         key_refusals: Arc::default(),
         stats: core.stats.clone(),
     };

@@ -7,6 +7,9 @@
 //! growing intervals, until it succeeds: its resolver still has old names. Whatever a hook does, the node continues and
 //! reports how it ended. Its command and output stay on this node, except for the last line of a failed run.
 //!
+//! A script that waits for the resolver after each change would lose that second each time. Its wait measures the
+//! reload, which the end of a hook does not, so the rest after a quick one is shorter.
+//!
 //! The file with the names of leases starts the same hooks with the same values: once after a start, at once for a
 //! first change, and then at most every 5 s. A batch for the hosts file covers it, too. No state is stored for it.
 //!
@@ -136,6 +139,8 @@ pub struct HookOptions {
     pub last_notified: LastNotified,
     /// Notified when the resolver has old names although the hooks have run: they run again, as after a failure.
     pub run_again: Arc<Notify>,
+    /// The last revision that a caller has waited for until the resolver answered it.
+    pub answered: watch::Receiver<Revision>,
     /// The state of the file with the names of leases. It never changes on a node without one.
     pub lease_file: watch::Receiver<LeaseFileState>,
 }
@@ -176,6 +181,9 @@ pub async fn run(
         failed: Vec::new(),
         repeats: 0,
     };
+    let mut answered = runner.options.answered.clone();
+    // The revision of the last batch and its beginning, until the resolver has answered it.
+    let mut reload: Option<(Revision, Instant)> = None;
     let mut rest_ends = None;
     let mut retry_at = None;
     let (mut fed, mut leases_fed) = (true, true);
@@ -204,6 +212,7 @@ pub async fn run(
                     leases.take(lease_file.borrow().versions);
                     due.extend((!is_written).then(|| Due::again(&now)));
                 }
+                reload = Some((now.revision, Instant::now()));
                 let ran = match due.is_empty() {
                     true => runner.repeat(&now).await,
                     false => runner.batch(&now, &due).await,
@@ -214,6 +223,13 @@ pub async fn run(
                 let ended = Instant::now();
                 rest_ends = Some(ended + limits::HOOK_REST);
                 retry_at = runner.retry_delay().map(|delay| ended + delay);
+            }
+            Ok(()) = answered.changed() => {
+                let answered = *answered.borrow_and_update();
+                if let Some((_, began)) = reload.take_if(|(revision, _)| *revision <= answered) {
+                    let end = Instant::now() + began.elapsed() * limits::RESTS_PER_RELOAD;
+                    rest_ends = rest_ends.min(Some(end));
+                }
             }
             () = runner.options.run_again.notified() => {
                 let hooks = runner.options.hooks_for(Event::Success);

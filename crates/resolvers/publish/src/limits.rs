@@ -17,9 +17,13 @@ pub const HOOK_TIME_MAX: Duration = Duration::from_secs(600);
 /// Default timeout of a hook.
 pub const HOOK_TIME: Duration = Duration::from_secs(30);
 
-/// Shortest pause between two batches of hooks: dnsmasq answers no queries while it reads 100,000 lines, which takes
+/// The pause between two batches of hooks: dnsmasq answers no queries while it reads 100,000 lines, which takes
 /// 0.3 to 2 s.
 pub(crate) const HOOK_REST: Duration = Duration::from_secs(1);
+
+/// After a reload that a caller has waited for, that pause ends when it is so many times as long as the reload. A
+/// resolver then spends at most a third of its time on quick reloads.
+pub(crate) const RESTS_PER_RELOAD: u32 = 2;
 
 /// The hosts of a large file. dnsmasq reads fewer in less than 0.4 s.
 pub(crate) const LARGE_FILE_HOSTS: usize = 20_000;

@@ -615,6 +615,10 @@ impl Rounds<'_> {
             self.task
                 .state
                 .send_modify(|state| state.unanswered = unanswered);
+        } else {
+            self.task
+                .state
+                .send_modify(|state| state.queried = Some(revision));
         }
     }
 

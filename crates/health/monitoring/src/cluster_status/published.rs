@@ -186,7 +186,15 @@ impl StatusCollector {
             .as_ref()
             .filter(|_| answering && is_published)
         {
-            Some(state) => wait_answering(state.clone(), Revision::new(revision), deadline).await,
+            Some(state) => {
+                let revision = Revision::new(revision);
+                let outcome = wait_answering(state.clone(), revision, deadline).await;
+                let is_reloaded = state.borrow().queried >= Some(revision);
+                if is_reloaded {
+                    self.board.answered.send_replace(revision);
+                }
+                outcome
+            }
             None if answering && is_published => {
                 let obstacle = ConnectObstacle::parse(&self.facts.shell.connect_obstacle);
                 let why_unchecked = obstacle.map_or("", ConnectObstacle::fact);

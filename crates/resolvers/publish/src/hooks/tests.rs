@@ -66,6 +66,27 @@ async fn a_burst_starts_hooks_at_its_beginning_once_a_second_and_after_its_end()
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_rest_after_an_awaited_reload_follows_its_duration() {
+    for (reload_ms, answered, next_ms) in
+        [(50, 1, 150), (200, 1, 600), (400, 1, 1000), (50, 0, 1000)]
+    {
+        let mut lab = Lab::of(&[success("signal", "signal 0ms 0")]);
+        let revision = lab.write();
+        let first = lab.until_run_for(revision).await;
+        pass(reload_ms * MS).await;
+        lab.answered.send_replace(Revision::new(answered));
+
+        let revision = lab.write();
+        let next = lab.until_run_for(revision).await;
+        assert_eq!(
+            next.at - first.at,
+            next_ms * MS,
+            "{reload_ms} ms, {answered}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn changes_during_a_batch_start_one_further_batch_with_the_latest_state() {
     let mut lab = Lab::of(&[success("slow", "slow 8000ms 0")]);
     lab.write();
@@ -404,6 +425,7 @@ struct Lab {
     stop: CancellationToken,
     published: Option<watch::Sender<Published>>,
     lease_file: watch::Sender<LeaseFileState>,
+    answered: watch::Sender<Revision>,
     reports: watch::Receiver<Vec<HookReport>>,
     shell: Arc<Scripted>,
     running: JoinSet<()>,
@@ -423,9 +445,11 @@ impl Lab {
         let (published, seen) = watch::channel(Published::nothing("/hosts".into()));
         let (sender, reports) = watch::channel(Vec::new());
         let lease_file = watch::Sender::default();
+        let answered = watch::Sender::default();
         let options = HookOptions {
             lease_file: lease_file.subscribe(),
             run_again: Arc::default(),
+            answered: answered.subscribe(),
             hooks: hooks.to_vec(),
             node: "attic".into(),
             file: Path::new("/hosts").into(),
@@ -442,6 +466,7 @@ impl Lab {
             stop,
             published: Some(published),
             lease_file,
+            answered,
             reports,
             shell,
             running,

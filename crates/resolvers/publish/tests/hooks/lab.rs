@@ -36,6 +36,7 @@ impl Lab {
         let (sender, reports) = watch::channel(Vec::new());
         let options = HookOptions {
             run_again: Arc::default(),
+            answered: watch::Sender::default().subscribe(),
             lease_file: watch::Sender::default().subscribe(),
             hooks: vec![Hook {
                 name: "hook".into(),

@@ -104,6 +104,11 @@ async fn a_new_name_is_asked_only_after_the_hook_has_run() {
         let reloaded = Instant::now();
         lab.until(has_answered(2)).await;
         assert_eq!(reloaded.elapsed(), Duration::ZERO);
+
+        // A change of no name gets no query, so its wait does not measure a reload.
+        lab.write(3, &rows);
+        let (_, state) = lab.until(has_answered(3)).await;
+        assert_eq!(state.queried, Some(Revision::new(2)));
     })
     .await;
 }
