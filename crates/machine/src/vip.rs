@@ -56,7 +56,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use vip::questions::Asker;
-use vip::vrrp::Listener;
+use vip::vrrp::{Advertisement, Listener};
 use vip::{Interfaces, Vip};
 
 /// Asks the resolver at `address`; with `beside`, at the address that this machine has in the same network.
@@ -387,8 +387,16 @@ pub fn add<P>(
     let (bar, listener) = (progress(), Listener::open(own));
     let is_here = interfaces.have(address.into());
     let heard = LazyCell::new(|| {
-        let mut heard = listener?.heard()?;
-        heard.retain(|it| interfaces.lan_of(it.from).is_some_and(|it| it.1.ip == own));
+        let is_in_lan = |from| interfaces.lan_of(from).is_some_and(|lan| lan.1.ip == own);
+        // The first machine of the group has tested its id.
+        let is_group_to_join = |group: &Advertisement| {
+            replaced.is_none()
+                && is_in_lan(group.from)
+                && group.addresses.contains(&address)
+                && group.router_id == new.router_id.get()
+        };
+        let mut heard = listener?.heard_until(is_group_to_join)?;
+        heard.retain(|group| is_in_lan(group.from));
         std::io::Result::Ok(heard)
     });
     let advertised = || {

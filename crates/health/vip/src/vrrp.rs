@@ -82,14 +82,6 @@ impl Listener {
         Ok(false)
     }
 
-    /// Waits for the end of the time to listen, and returns the different advertisements. Some may be of other interfaces.
-    ///
-    /// # Errors
-    /// The socket cannot be read.
-    pub fn heard(self) -> io::Result<Vec<Advertisement>> {
-        self.heard_until(|_| false)
-    }
-
     /// The machine that advertises `address`, as soon as it does; `None` at the end of the time to listen.
     ///
     /// # Errors
@@ -100,7 +92,11 @@ impl Listener {
         Ok(heard.into_iter().find(has_address).map(|group| group.from))
     }
 
-    fn heard_until(
+    /// The different advertisements until one `is_last`, or the time to listen ends. Some may be of other interfaces.
+    ///
+    /// # Errors
+    /// The socket cannot be read.
+    pub fn heard_until(
         self,
         is_last: impl Fn(&Advertisement) -> bool,
     ) -> io::Result<Vec<Advertisement>> {

@@ -45,7 +45,11 @@ pub(super) fn spawn(
 async fn follow(handles: &Handles, status: &StatusCollector, changes: &OwnChanges) {
     let mut waiting: Vec<(SettingChange, Instant)> = Vec::new();
     loop {
-        tick(handles.work, INTERVAL).await;
+        tokio::select! {
+            biased;
+            () = tick(handles.work, INTERVAL) => {}
+            () = status.until_other_vips() => {}
+        }
         let before = mem::take(&mut waiting);
         let nodes = status.polled();
         status.note_domain_rules(&nodes, &addresses_of(&nodes));

@@ -9,6 +9,7 @@ use node_config::config::Config;
 use node_config::data_dir::REVOKED;
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use proto::concurrent::join_all;
+use publish::file_watch::{FileWatch, Writers};
 use publish::tick;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
@@ -102,14 +103,22 @@ async fn unmark(marker: PathBuf, work: Work) {
 
 async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: Status) {
     let (mut faults, mut witnesses) = (Faults::default(), BTreeMap::<_, Witness>::new());
+    // `vip add` and `vip remove` wait until the cluster knows of their change.
+    let mut settings = FileWatch::new(work, Writers::Close, INTERVAL);
     loop {
+        settings.settle().await;
         let path = path.clone();
-        let look = move || match vip::read(&path) {
-            Ok(all) => (vip::report::states(&all), all, vip::is_leaving(&path)),
-            Err(why) => (vec![vip::report::unreadable(why)], Vec::new(), false),
+        let look = move || {
+            settings.set_paths(vec![path.clone()]);
+            let found = match vip::read(&path) {
+                Ok(all) => (vip::report::states(&all), all, vip::is_leaving(&path)),
+                Err(why) => (vec![vip::report::unreadable(why)], Vec::new(), false),
+            };
+            (settings, found)
         };
         match run_blocking(work, look).await {
-            Ok((mut now, all, is_leaving)) => {
+            Ok((returned, (mut now, all, is_leaving))) => {
+                settings = returned;
                 witnesses.retain(|address, _| all.iter().any(|it| it.address == *address));
                 if !all.is_empty() {
                     let (own, nodes) = (cluster.own_status().id, cluster.polled());
@@ -135,10 +144,20 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
                     *known = Some(now.into_iter().map(|it| (it.clone(), since(&it))).collect());
                 });
             }
-            Err(error) => tracing::warn!(%error, "cannot look at the virtual IPs"),
+            Err(error) => {
+                tracing::warn!(%error, "cannot look at the virtual IPs");
+                settings = FileWatch::new(work, Writers::Close, INTERVAL);
+            }
         }
         let queries = join_all(witnesses.values_mut().map(Witness::ask));
-        tokio::join!(tick(work, INTERVAL), queries);
+        let next_look = async {
+            tokio::select! {
+                biased;
+                () = tick(work, INTERVAL) => {}
+                () = settings.changed() => {}
+            }
+        };
+        tokio::join!(next_look, queries);
     }
 }
 

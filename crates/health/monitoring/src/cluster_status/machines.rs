@@ -9,6 +9,7 @@ use proto::cluster::DnsPort;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
 use std::collections::BTreeMap;
+use std::future::pending;
 
 impl StatusCollector {
     /// The states of all members at the last poll. It causes no call.
@@ -22,6 +23,28 @@ impl StatusCollector {
             status.map_or_else(|| silent_status(*id, member, String::new()), Clone::clone)
         });
         nodes.collect()
+    }
+
+    /// Returns when a member has more or fewer virtual IPs in [`Self::polled`] than now.
+    pub async fn until_other_vips(&self) {
+        let mut view = self.board.view.clone();
+        let mut own = self.board.vips.clone();
+        let mut before = None;
+        loop {
+            let mut counts = vec![own.borrow_and_update().as_ref().map(Vec::len)];
+            for other in view.borrow_and_update().others.values() {
+                counts.push(other.status.as_ref().map(|status| status.vips.len()));
+            }
+            if *before.get_or_insert_with(|| counts.clone()) != counts {
+                return;
+            }
+            tokio::select! {
+                biased;
+                Ok(()) = own.changed() => {}
+                Ok(()) = view.changed() => {}
+                else => pending().await,
+            }
+        }
     }
 
     /// The nodes whose resolver gets only the names in zones, each with its zones. It causes no call, and copies no status.
