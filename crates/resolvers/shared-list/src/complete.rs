@@ -233,13 +233,21 @@ fn obstacle(
     if !name.wildcard || !rows.is_empty() {
         return None;
     }
-    // Other resolvers pass on a name such as `_acme-challenge` without an exception.
-    let domain = format!(".{}", name.hostname);
-    let is_below = |other: &&String| other.ends_with(&domain) && !other.starts_with('_');
-    let exception = exceptions.iter().find(is_below)?;
+    let exception = exceptions_below(exceptions, name.hostname.as_str()).next()?;
     Some(format!(
         "the cluster cannot hold its exception for {exception}"
     ))
+}
+
+/// The `exceptions` for names that any other resolver would answer from a wildcard of `domain`.
+pub fn exceptions_below<'a>(
+    exceptions: &'a BTreeSet<String>,
+    domain: &str,
+) -> impl Iterator<Item = &'a String> {
+    // Other resolvers pass on a name such as `_acme-challenge` without an exception.
+    let ending = format!(".{domain}");
+    let is_below = move |name: &&String| name.ends_with(&ending) && !name.starts_with('_');
+    exceptions.iter().filter(is_below)
 }
 
 /// The addresses to which a row leads inside the cluster.

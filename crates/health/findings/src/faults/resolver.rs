@@ -481,7 +481,7 @@ pub const FORWARD_ZONES: &str =
 
 /// The step for the names that only one AdGuard Home has. Sharing leaves them alone.
 pub const SHARE_AS_REWRITES: &str = "enter each name of its custom filtering rules as a DNS rewrite. If a name has a rewrite \
-    already, add it with `router-hosts record add`";
+    already, add it with `router-hosts record add`. An exception from a wildcard must be in each AdGuard Home";
 
 impl Difference {
     /// The cause of a wrong address from an AdGuard Home whose list has a problem of its own.

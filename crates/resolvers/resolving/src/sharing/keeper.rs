@@ -357,9 +357,19 @@ impl<L: ListAdapter> Keeper<L> {
         Arc::clone(self.rows.get_or_insert_with(|| list.rows().collect()))
     }
 
-    /// The entries that the list has, and the cluster lacks.
+    /// The entries that the list has, and the cluster lacks. An exception from a wildcard of the cluster leads to itself.
     pub(super) fn local_entries(&self) -> Entries {
-        &self.reading.list.entries - &self.listed
+        let mut local = &self.reading.list.entries - &self.listed;
+        let names = self.listed.iter().map(|entry| &entry.name);
+        for domain in names.filter_map(|name| name.strip_prefix("*.")) {
+            for name in complete::exceptions_below(&self.reading.exceptions, domain) {
+                local.insert(Entry {
+                    name: name.clone(),
+                    value: name.clone(),
+                });
+            }
+        }
+        local
     }
 
     /// Whether the resolver has yet to load the last write.

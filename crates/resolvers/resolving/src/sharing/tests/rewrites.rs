@@ -163,6 +163,22 @@ fn a_wildcard_is_shared_when_its_exception_ends() {
 }
 
 #[test]
+fn a_later_exception_from_a_shared_wildcard_is_a_name_of_this_resolver_alone() {
+    let mut adguard = AdGuard::with(&["10.0.0.1 *.home.org"]);
+    for name in ["plex.home.org", "_acme-challenge.home.org", "www.a.org"] {
+        adguard.rows.push(Row {
+            domain: name.into(),
+            answer: "A".into(),
+            enabled: true,
+        });
+    }
+    adguard.settle();
+    let own = adguard.home.keeper.local_entries();
+    let names = Vec::from_iter(own.iter().map(|entry| &entry.name));
+    assert_eq!(names, ["plex.home.org"]);
+}
+
+#[test]
 fn a_tool_that_deletes_the_marker_last_deletes_no_host() {
     let mut adguard = AdGuard::with(&[NAS, TV]);
     for _ in 0..3 {
