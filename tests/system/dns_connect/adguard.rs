@@ -449,6 +449,19 @@ fn an_instance_off_port_53_is_connected_at_its_own_port() {
 }
 
 #[test]
+fn a_setup_promises_devices_no_names_from_an_instance_off_port_53() {
+    let machine = Machine::boot();
+    AdGuard::launch(&machine, ("127.0.0.1", 5353), "", false, "");
+    machine.until("dig @127.0.0.1 -p 5353 +tcp +time=1 +tries=1 up.lan");
+    let said = machine.run(&format!("{INIT} --connect -f table 2>&1"));
+    has(
+        &said,
+        &["answers at port 5353, and devices ask only port 53"],
+    );
+    assert!(!said.contains("is connected: devices"), "{said}");
+}
+
+#[test]
 fn doctor_knows_it_as_the_dhcp_server() {
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);

@@ -14,6 +14,7 @@ use crate::system::{load, require_linux, require_root};
 use node_config::config::Config;
 use reports::existing::WithChanged;
 use reports::failure::{Exit, Failure};
+use resolving::lan::DEVICE_PORT;
 
 /// Runs `dns connect`, and shows its report. Of `setup`, only `entries`, `login_file` and `has_user` count.
 pub async fn connect(wanted: &Connect, setup: &Options, user: &impl User) -> Result<(), Failure> {
@@ -85,7 +86,10 @@ pub(super) async fn connect_new_node(
         // The node may not have opened its port yet.
         until_published(config, &machine.client).await;
         if entries::share_rewrites(setup, config, user).await? {
-            resolver.offered.connected = Some(Kind::AdGuard.to_string());
+            let address = load(&machine.config)?.resolver;
+            if address.is_some_and(|address| address.port() == DEVICE_PORT) {
+                resolver.offered.connected = Some(Kind::AdGuard.to_string());
+            }
             return Ok(resolver);
         }
     }

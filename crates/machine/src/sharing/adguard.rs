@@ -27,6 +27,7 @@ use node_config::Environment;
 use node_config::config::{Config, SharedRewrites};
 use reports::failure::{Failure, reasons};
 use resolving::adguard::{ApiError, Row};
+use resolving::lan::DEVICE_PORT;
 use std::path::Path;
 
 /// Whether the resolver of this machine is an AdGuard Home with a web interface. It needs no node.
@@ -75,6 +76,13 @@ pub(crate) async fn share(
     drop(spinner);
 
     warn_if_unanswered(&instance, user).await?;
+    let port = instance.server.address.port();
+    if port != DEVICE_PORT {
+        user.warn(&format!(
+            "AdGuard Home answers at port {port}, and devices ask only port {DEVICE_PORT}: they get the names only from a resolver \
+             that forwards to it"
+        ));
+    }
     unshared.warn_of_changes(&mut client, user).await?;
     Ok(true)
 }

@@ -119,7 +119,12 @@ impl Instance {
             {
                 candidates.push(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
             }
-            candidates.extend(node.lan_address().map(|ip| SocketAddr::new(ip, port)));
+            let mut outside = web_address::published_dns(port)
+                .unwrap_or_else(|| (Ipv4Addr::UNSPECIFIED, port).into());
+            if outside.ip().is_unspecified() {
+                outside.set_ip(node.lan_address().unwrap_or(beside_web.ip()));
+            }
+            candidates.push(outside);
         }
         candidates.extend([SocketAddr::new(beside_web.ip(), port), beside_web]);
         candidates.dedup();

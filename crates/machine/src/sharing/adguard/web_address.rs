@@ -1,4 +1,4 @@
-//! Finds the web interface of this machine's AdGuard Home among the sockets of its process.
+//! Finds the web interface and the DNS port of this machine's AdGuard Home among the sockets of its process.
 //!
 //! The address of a container on a bridge changes, so only its published ports count.
 
@@ -56,6 +56,12 @@ pub(crate) fn candidates() -> Vec<SocketAddr> {
         }
     }
     found
+}
+
+/// Where the machine has the DNS `port` of an instance in a container. Its IP address is unspecified if it has all.
+pub(super) fn published_dns(port: u16) -> Option<SocketAddr> {
+    let resolver = Resolver::find(Some(Kind::AdGuard)).filter(Resolver::has_own_network)?;
+    published(*resolver.processes_by_name().first()?, port)
 }
 
 /// Where the machine has this port of a container. The node's image has no engine to ask, but sees Docker's proxies.
