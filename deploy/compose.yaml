@@ -3,7 +3,7 @@
 services:
   router-hosts:
     # From `docker load`; no registry has this image.
-    image: router-hosts:0.10.0
+    image: router-hosts:0.11.0
     pull_policy: never
     container_name: router-hosts
     # Other nodes reach it at the address of the machine.

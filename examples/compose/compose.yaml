@@ -1,7 +1,7 @@
 # Tests of an application against DNS faults. docs/guides/ci.md has the commands.
 services:
   dns:
-    image: router-hosts:0.10.0
+    image: router-hosts:0.11.0
     pull_policy: never
     command: dev --nodes 1 --dir /data/lab --dns 0.0.0.0:53
     environment:

@@ -36,7 +36,7 @@ services:
 
   node:
     # From `docker load`; no registry has this image.
-    image: router-hosts:0.10.0
+    image: router-hosts:0.11.0
     pull_policy: never
     network_mode: host
     volumes:

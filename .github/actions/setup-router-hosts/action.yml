@@ -2,7 +2,7 @@ name: Set up router-hosts
 description: Installs a release of router-hosts, after its signature and checksum were verified
 inputs:
   version:
-    description: The version, such as 0.10.0
+    description: The version, such as 0.11.0
     required: true
 runs:
   using: composite
