@@ -1,5 +1,6 @@
 //! Wall time and CPU time of each command, through the CLI and the REST API, by the number of hosts.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::net::Ipv4Addr;
 use std::process::{Command, Stdio};
@@ -7,6 +8,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use test_support::free_ports;
 
 use crate::ours::{Ours, program};
 use crate::quiet::{children_time, processor};
@@ -17,7 +19,7 @@ type Case = (&'static str, u32, [&'static str; 2]);
 
 /// The cases run in this order, in a new cluster. `$N` is the number of the run, and [`FUNCTIONS`] has the functions.
 #[rustfmt::skip]
-const CASES: [Case; 31] = [
+const CASES: [Case; 38] = [
     ("Start of the binary", 5, ["rh --version", ""]),
     DRY_IMPORT,
     ("Import: JSON", 1, ["rh import names.json", "api POST import --data-binary @names.json"]),
@@ -40,15 +42,22 @@ const CASES: [Case; 31] = [
     ("`log`", 5, ["rh log --limit 10", "api GET changes?limit=10"]),
     ("`explain`", 5, ["rh explain old$N.lan", "api GET explain/old$N.lan"]),
     ("`status`", 5, ["rh status", "api GET cluster"]),
+    ("`doctor`, without its probe", 5, ["ROUTER_HOSTS_NO_LAN_PROBE=1 rh doctor || [ $? = 1 ]", ""]),
     ("`host delete`", 5, ["rh host delete old$N.lan >deleted", "api DELETE hosts/old$N.lan -D deleted"]),
     ("`undo`", 1, ["rh undo $(revision deleted)", "api POST changes/$(revision deleted)/undo"]),
     ("`snapshot diff`", 1, ["rh snapshot diff $(ulid snapshot)", "api GET snapshots/$(ulid snapshot)/diff"]),
     ("`snapshot rollback`", 1, ["rh snapshot rollback $(ulid snapshot)", "api POST snapshots/$(ulid snapshot)/rollback"]),
     ("`edit`, one line", 1, ["export VISUAL='sed -i /host1.floor/s/10.0.0.1/198.19.1.1/'; rh edit --yes", ""]),
     ("`backup create`", 1, ["rh backup create all.backup", "api GET backup"]),
+    ("`backup verify`", 1, ["rh backup verify all.backup", ""]),
+    ("Restore, until the hosts file exists", 1, ["rh init --restore all.backup $(files_in restored); serve_until_written restored", ""]),
     ("Export: YAML", 1, ["rh export --to yaml --owner office -o out.yaml", ""]),
+    ("`apply`: first dry run", 1, ["rh apply out.yaml --dry-run", ""]),
     ("`apply`: first", 1, ["rh apply out.yaml", ""]),
     ("`apply`: one change", 1, ["sed -i s/198.19.1.1/198.19.1.2/ out.yaml; rh apply out.yaml", ""]),
+    ("`host add --wait`", 5, ["rh host add late$N.lan 198.19.2.$N --wait", ""]),
+    ("Restart of one node", 1, ["rh chaos restart n3; rh host add after.lan 198.19.3.1 --wait --require-all", ""]),
+    ("Join, until the hosts file exists", 1, ["rh join $(rh invite | grep -o 'rh1-[0-9a-z]*' | head -n 1) $(files_in joined); serve_until_written joined", ""]),
 ];
 
 const DRY_IMPORT: Case = (
@@ -67,6 +76,12 @@ api() {
     curl -sS --fail --noproxy '*' --cacert "$WEB_CA" -H "Authorization: Bearer $WEB_TOKEN" -X "$method" "$@" "$WEB/api/v1/$path"
 }
 send() { api "$1" "$2" -H 'Content-Type: application/json' -d "$3"; }
+files_in() { echo --dir "$1" --address "127.0.0.1:$PORT" --no-service; }
+serve_until_written() {
+    "$PROGRAM" serve --config "$1/node.toml" 2>/dev/null &
+    until grep -qs host1.floor1 "$1/hosts"; do kill -0 $!; sleep 0.01; done
+    kill -KILL $!; wait
+}
 ulid() { grep -Eo -m 1 '[0-9A-Z]{26}' "$1" | head -n 1; }
 revision() { grep -Ei -m 1 '^router-hosts-revision:|"revision":' "$1" | tr -dc 0-9; }
 "#;
@@ -173,12 +188,15 @@ fn measure(ours: &Ours, (_, runs, lines): Case, way: usize) -> Option<Cost> {
         .current_dir(ours.scratch(""))
         .env("PROGRAM", program())
         .env("ROUTER_HOSTS_CONFIG", ours.dir().join("client.toml"))
+        .env("ROUTER_HOSTS_DEV", ours.dir())
+        .env("PORT", free_ports().to_string())
         .stdout(Stdio::null());
     for key in ["web", "web_token", "web_ca"] {
         shell.env(key.to_uppercase(), addresses[key].as_str().unwrap());
     }
 
-    let cpu_before = time_of_idle_nodes(ours) + children_time();
+    let nodes_before = times_of_idle_nodes(ours);
+    let clients_before = children_time();
     let begun = Instant::now();
     for run in 1..=runs {
         let ended = shell.env("N", run.to_string()).output().unwrap();
@@ -186,15 +204,20 @@ fn measure(ours: &Ours, (_, runs, lines): Case, way: usize) -> Option<Cost> {
         assert!(ended.status.success(), "{line}: {error}");
     }
     let wall = begun.elapsed();
-    let cpu = time_of_idle_nodes(ours) + children_time() - cpu_before;
+    let mut cpu = children_time().saturating_sub(clients_before);
+    for (process, time) in times_of_idle_nodes(ours) {
+        // A restarted node is a new process.
+        let before = nodes_before.get(&process).copied();
+        cpu += time.saturating_sub(before.unwrap_or_default());
+    }
     Some(Cost {
         wall: wall / runs,
         cpu: cpu / runs,
     })
 }
 
-/// The CPU time of all nodes, once it has not grown for 100 ms, or after 30 s.
-fn time_of_idle_nodes(ours: &Ours) -> Duration {
+/// The CPU time of each node by its process id, once it has not grown for 100 ms, or after 30 s.
+fn times_of_idle_nodes(ours: &Ours) -> BTreeMap<String, Duration> {
     let mut last = processor(ours);
     for _ in 0..300 {
         sleep(Duration::from_millis(100));
@@ -204,5 +227,6 @@ fn time_of_idle_nodes(ours: &Ours) -> Duration {
         }
         last = now;
     }
-    last.iter().sum()
+    let processes = Ours::NODES.map(|node| ours.process(node));
+    processes.into_iter().zip(last).collect()
 }
