@@ -1,4 +1,4 @@
-//! A probe that runs beside the steps for a virtual IP, which take about as long.
+//! A probe that runs beside the steps for following and for a virtual IP, which take about as long.
 
 use super::link::Link;
 use super::probe::{self, Heard};
@@ -38,6 +38,14 @@ impl EarlyProbe {
                 tracing::info!(error = message, "the probe of the LAN begins later");
                 Self::default()
             }
+        }
+    }
+
+    /// As [`Self::begin`] in the LAN of the node, unless this probe has only just begun.
+    pub(crate) fn renew(&mut self, config: &Path) {
+        let is_fresh = |running: &Running| running.begun.elapsed() < RENEWAL_AGE;
+        if !self.0.as_ref().is_some_and(is_fresh) {
+            *self = Self::begin(config, None);
         }
     }
 
@@ -102,3 +110,6 @@ const DHCP_SERVER_PORTS: [&str; 2] = ["0043", "0223"];
 
 /// During a longer pause, as at a question, the user may have changed the settings of the router.
 const AGE_MAX: Duration = Duration::from_mins(1);
+
+/// Following takes less time, unless it asks a question.
+const RENEWAL_AGE: Duration = Duration::from_secs(10);

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! service ──► connect ──► follow ──► virtual IP ──► tiebreaker ──► report
-//!                                └─► ask the LAN ────────────────┘
+//!                     └─► ask the LAN ───────────────────────────┘
 //! ```
 //!
 //! Each step begins with the present state, so a repeated command finishes a setup. The report comes also after a step has failed.
@@ -233,6 +233,9 @@ async fn set_up_dns(
     let prepare_resolver = async {
         let resolver = dns_steps::connect_new_node(machine, setup, config, &choice, user).await?;
         offered = resolver.offered;
+        if offered.connected.is_some() {
+            virtual_ip::renew_probe(machine, probe);
+        }
         let has_resolver = dns_steps::has_resolver(machine)?;
         if has_resolver {
             entries::take(setup, resolver.connected, resolver.unconnected, user).await?;
@@ -268,7 +271,7 @@ async fn set_up_dns(
         finished => failures.extend(finished.err()),
     }
     if choice.has_address() && !is_unfit {
-        *probe = virtual_ip::early_probe(machine);
+        virtual_ip::renew_probe(machine, probe);
     }
     failures.extend(choice.apply(machine, is_unfit, user).await.err());
     if has_resolver && !is_unfit {

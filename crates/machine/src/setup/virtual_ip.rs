@@ -16,7 +16,7 @@ pub(super) fn present(machine: &Machine) -> Result<Vec<Ipv4Addr>, Failure> {
     Ok(all.iter().map(|vip| vip.address).collect())
 }
 
-/// Adds the virtual IP of `setup`. Without one, asks for one if it `may_ask`. The `probe` begins with those steps.
+/// Adds the virtual IP of `setup`. Without one, asks for one if it `may_ask`. The `probe` runs beside those steps.
 pub(super) async fn set_up(
     machine: &Machine,
     setup: &Options,
@@ -28,7 +28,7 @@ pub(super) async fn set_up(
     match setup.vip {
         Some(address) if present.contains(&address) => Ok(()),
         Some(address) => {
-            *probe = early_probe(machine);
+            renew_probe(machine, probe);
             if take_over::share(machine, address, user).await? {
                 return Ok(());
             }
@@ -42,11 +42,10 @@ pub(super) async fn set_up(
 }
 
 /// Begins the probe for the report of the setup, which only a running node has.
-pub(super) fn early_probe(machine: &Machine) -> EarlyProbe {
-    if machine.service.is_none() {
-        return EarlyProbe::default();
+pub(super) fn renew_probe(machine: &Machine, probe: &mut EarlyProbe) {
+    if machine.service.is_some() {
+        probe.renew(&machine.config);
     }
-    EarlyProbe::begin(&machine.config, None)
 }
 
 /// Fails if `vip add` would refuse `address` for a reason that shows without a node. It changes nothing.
@@ -129,7 +128,7 @@ async fn ask(
         if vip::keepalived().is_none() {
             apt::install(&["keepalived"], user)?;
         }
-        *probe = early_probe(machine);
+        renew_probe(machine, probe);
         if take_over::share(machine, address, user).await? {
             return Ok(());
         }
