@@ -200,7 +200,7 @@ node=
 
 # --- Clusters of `cluster init` and `cluster join`.
 
-# The rows of record formats 13 to 15, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
+# The rows of record formats 13 to 18, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
 fill_newest() {
     python3 -c 'from http.server import *
 class Accept(BaseHTTPRequestHandler):
@@ -220,6 +220,7 @@ HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
     router-hosts failover set own.home.arpa --to 127.0.39.25 --to 127.0.39.24 --check tcp:9 --autonomous --site berlin
     router-hosts failover set strict.home.arpa --to 127.0.39.26 --check http:9/health --status 200,401 --contains ready \
         --host www.home.arpa --down-after 2s
+    router-hosts failover set redis.home.arpa --to 127.0.39.27 --check tcp:9 --send 'PING\r\n' --contains PONG
     until test "$(router-hosts failover show | jq '[.names[].candidates[] | select(.check) | .verdict] | all(. == "down")')" = true; do
         sleep 0.1
     done

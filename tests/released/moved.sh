@@ -15,8 +15,8 @@ make_moved() (
 
     until router-hosts host update nas.lan --ip 10.0.0.17 --move; do sleep 0.1; done
     until router-hosts explain nas.lan -f table | grep -q 'disabled.*10.0.0.7'; do sleep 0.1; done
-    until jq -e '.sightings.given_up | has("nas.lan A 10.0.0.7")' /var/lib/router-hosts/FOLLOWING/*.json; do sleep 0.1; done
-    for unit in router-hosts-edits router-hosts dnsmasq; do systemctl stop $unit; done
+    until jq -e '.reading.disabled | has("nas.lan A 10.0.0.7")' /var/lib/router-hosts/FOLLOWING/*.json; do sleep 0.1; done
+    for unit in router-hosts router-hosts-root dnsmasq; do systemctl stop $unit; done
 
     mkdir -p "$1/moved/etc/systemd/system"
     mv /etc/router-hosts "$1/moved/attic"

@@ -21,6 +21,7 @@ make_shared() (
     router-hosts backup create "$1/shared/cluster.backup"
     router-hosts backup key >"$1/shared/key.json"
     systemctl stop router-hosts
+    systemctl stop router-hosts-root
     systemctl stop pihole-FTL
     kill "$adguard"
     cp -R /etc/router-hosts "$1/shared/attic"
