@@ -97,3 +97,20 @@ fn a_moved_alias_loses_its_old_address_beside_a_static_lease_with_a_lease_time()
     answers(&machine, "pi1.lan", "192.168.1.11");
     machine.run("[ $(router-hosts host list -f table | grep -c '^192.* pi.lan ') = 2 ]");
 }
+
+#[test]
+fn the_printed_command_gives_no_address_to_the_name_of_another_machine() {
+    let machine = with_dnsmasq("domain=lan expand-hosts");
+    machine.run(&format!(
+        "hostname shed; ip address add 192.168.1.14/32 dev lo; echo 127.0.1.1 shed >>/etc/hosts; systemctl restart dnsmasq
+        router-hosts cluster init --name shed --address 192.168.1.14:50051; {APPLY}
+        router-hosts host add attic.lan 192.168.1.11 --wait
+        sed -i 's/^192.168.1.14 shed/192.168.1.11 attic/' /etc/hosts; systemctl restart dnsmasq"
+    ));
+    status_with(&machine, "192.168.1.11 for attic from another machine");
+
+    machine.run("router-hosts dns connect --apply");
+    answers(&machine, "attic.lan", "192.168.1.11");
+    answers(&machine, "shed.lan", "192.168.1.14");
+    machine.until("router-hosts status >/run/status; ! grep STEP_MISSING /run/status");
+}
