@@ -53,6 +53,7 @@ pub mod shell;
 mod snapshot;
 pub mod sort;
 mod text_enum;
+mod top_level;
 pub mod trust;
 mod value;
 
@@ -107,6 +108,7 @@ pub use session::{
     SessionError, SessionId, SessionState, Sessions, finish,
 };
 pub use snapshot::{Difference, InvalidSnapshotId, Label, Point, Snapshot, SnapshotId};
+pub use top_level::has_public_top_level;
 pub use value::{
     Actor, ActorName, Address, Aliases, Comment, Hostname, HostnameFault, InvalidActor,
     InvalidAddress, InvalidHostname, InvalidMac, InvalidNetwork, InvalidRequestId, InvalidRevision,

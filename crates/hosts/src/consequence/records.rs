@@ -8,6 +8,7 @@ use crate::host::Host;
 use crate::limits::CNAMES_MAX;
 use crate::projection::{Lookup, Projection};
 use crate::record::{Record, RecordName, RecordType};
+use crate::top_level::has_public_top_level;
 use crate::value::Hostname;
 
 /// A reason code and a message.
@@ -20,22 +21,6 @@ enum End {
     NoAddress,
     Loop,
 }
-
-/// Last labels that no public name has.
-const PRIVATE: [&str; 12] = [
-    "lan",
-    "home",
-    "internal",
-    "local",
-    "localdomain",
-    "localhost",
-    "corp",
-    "private",
-    "intranet",
-    "test",
-    "invalid",
-    "arpa",
-];
 
 /// Adds each warning once, with the first row that causes it.
 pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
@@ -250,8 +235,5 @@ fn has_address(rows: &[&Arc<Host>]) -> bool {
 
 /// Whether a name may have a public address. Names of services, such as `_dmarc.example.com`, have none.
 fn is_public_host(name: &str) -> bool {
-    let is_public = name
-        .rsplit_once('.')
-        .is_some_and(|(_, last)| !PRIVATE.contains(&last));
-    is_public && !name.split('.').any(|label| label.starts_with('_'))
+    has_public_top_level(name) && !name.split('.').any(|label| label.starts_with('_'))
 }

@@ -9,7 +9,9 @@ use dns::local_data::is_derived;
 use dns::local_domain::{is_public, names_service};
 use dns::routes::is_top_of_public_domain;
 use findings::connection::ResolverKind;
-use hosts::{Consequences, Difference, Host, Lookup, Projection, WarningCode};
+use hosts::{
+    Consequences, Difference, Host, Lookup, Projection, WarningCode, has_public_top_level,
+};
 use proto::cluster::NodeStatus;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -72,7 +74,7 @@ pub(super) fn warn(
 fn may_hide(row: &Host) -> bool {
     let name = row.hostname.as_str();
     row.enabled
-        && is_public(name)
+        && has_public_top_level(name)
         && !names_service(name)
         && !dns::compare::is_blocked(&row.data)
         && (row.is_record() || is_top_of_public_domain(name))
@@ -172,4 +174,30 @@ fn gives_address(hosts: &Projection, row: &Host) -> bool {
     let rows = hosts.stored_at(&row.name());
     rows.iter()
         .any(|row| row.enabled && row.data.kind().gives_address())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::{Address, HostFields, HostId, Hostname, Revision, Timestamp};
+
+    #[test]
+    fn a_host_hides_public_records_only_in_a_domain_of_the_internet() {
+        for (name, hides) in [
+            ("example.com", true),
+            ("app.test", false),
+            ("nas.local", false),
+            ("nas.lan", false),
+        ] {
+            let address = Address::new([10, 0, 0, 7].into());
+            let row = Host {
+                id: HostId::from_u128(1),
+                fields: HostFields::new(address, Hostname::parse(name).unwrap()),
+                version: Revision::new(1),
+                created: Timestamp::default(),
+                updated: Timestamp::default(),
+            };
+            assert_eq!(may_hide(&row), hides, "{name}");
+        }
+    }
 }

@@ -1,8 +1,7 @@
 //! The warnings about names that the rewrites of AdGuard Home answer otherwise than other resolvers.
 
-use dns::local_domain::is_private;
 use dns::routes::is_top_of_public_domain;
-use hosts::{Consequences, Difference, Host, WarningCode};
+use hosts::{Consequences, Difference, Host, WarningCode, has_public_top_level};
 
 /// Adds the warnings of a cluster that shares rewrites.
 pub(super) fn warn(found: &mut Consequences, changed: &[Difference]) {
@@ -30,8 +29,7 @@ pub(super) fn warn(found: &mut Consequences, changed: &[Difference]) {
 /// The hidden records, with the remedy.
 fn hidden_by(row: &Host) -> Option<String> {
     let domain = row.hostname.as_str();
-    let is_public = domain.contains('.') && !is_private(domain);
-    if !is_public || !dns::compare::rewrites::is_rewrite(row) {
+    if !has_public_top_level(domain) || !dns::compare::rewrites::is_rewrite(row) {
         return None;
     }
     if row.data.is_wildcard() {

@@ -3,7 +3,7 @@
 //! dnsmasq asks its upstream server for the IPv4 address of such a name, and a host has no public answers.
 //! `import` cannot ask the resolver of its file, and warns instead.
 
-use hosts::sort;
+use hosts::{has_public_top_level, sort};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -18,29 +18,13 @@ pub struct OneFamily {
     local: BTreeSet<String>,
 }
 
-/// Top-level domains without public names.
-const PRIVATE: [&str; 10] = [
-    "arpa",
-    "corp",
-    "home",
-    "internal",
-    "invalid",
-    "lan",
-    "local",
-    "localdomain",
-    "localhost",
-    "test",
-];
-
 /// The names that one warning lists.
 const SHOWN_MAX: usize = 3;
 
 impl OneFamily {
     pub(super) fn add(&mut self, line: u32, name: &str, address: &str) {
         let name = canonical(name);
-        let is_public = name
-            .rsplit_once('.')
-            .is_some_and(|(_, top)| !PRIVATE.contains(&top));
+        let is_public = has_public_top_level(&name);
         // A block list is meant to hide the name.
         let address = address
             .parse::<IpAddr>()
