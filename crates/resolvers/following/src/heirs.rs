@@ -1,6 +1,7 @@
 //! The tag of a name that was also typed in another resolver than its home. That resolver inherits the name.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use hosts::{FollowedFrom, Host, HostEdit, HostFields, Owner, Projection, Tag, Tags};
 
@@ -119,8 +120,16 @@ pub(crate) fn owed_tags(heirs: &BTreeMap<String, String>, own: &[&Host]) -> Vec<
 
 /// The edits that take all rows from the resolvers that `is_gone` selects, as their home and as an heir.
 pub fn release_all(hosts: &Projection, is_gone: impl Fn(&str) -> bool) -> Vec<HostEdit> {
+    release_among(hosts.hosts().chain(hosts.records()), is_gone)
+}
+
+/// As [`release_all`], for these `rows`.
+pub fn release_among<'a>(
+    rows: impl Iterator<Item = &'a Arc<Host>>,
+    is_gone: impl Fn(&str) -> bool,
+) -> Vec<HostEdit> {
     let mut edits = Vec::new();
-    for row in hosts.hosts().chain(hosts.records()) {
+    for row in rows {
         let is_gone_heir = |tag: &Tag| tag.also_in().is_some_and(&is_gone);
         if row.followed_from().is_some() && row.applied_by().is_some_and(&is_gone) {
             edits.push(retag(row, row.tags_without_owner()));

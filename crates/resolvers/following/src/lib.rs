@@ -30,7 +30,7 @@ mod typed;
 pub use edits::release;
 pub use effect::Effect;
 pub use entries::{Entries, Entry, EntryList, Location, ROWS_MAX, Transient};
-pub use heirs::{departing, release_all};
+pub use heirs::{departing, release_all, release_among};
 pub use kept::KeptName;
 pub use keys::keys;
 pub use obstacles::Obstacles;

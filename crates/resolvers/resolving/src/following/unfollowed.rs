@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
-use hosts::{Origin, Owner};
+use hosts::{Origin, Owner, Projection};
 use raft_store::blocking::run_blocking;
 use tokio::time::sleep;
 
@@ -51,12 +51,20 @@ impl Followers {
             Origin::Release
         };
         let mut applied = self.handles.applied.clone();
+        // The last state without such rows. Only the rows that have changed since are searched.
+        let mut clean = Arc::new(Projection::default());
         loop {
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
             let revision = hosts.revision();
             let owner = own.clone();
-            let find = move || following::release_all(&hosts, |name| name == owner.as_str());
-            let edits = run_blocking(self.handles.work, find).await?;
+            let find = move || {
+                let changed = hosts.changed_since(&clean);
+                let rows = changed.iter().filter_map(|change| change.after.as_ref());
+                let edits = following::release_among(rows, |name| name == owner.as_str());
+                (if edits.is_empty() { hosts } else { clean }, edits)
+            };
+            let edits;
+            (clean, edits) = run_blocking(self.handles.work, find).await?;
             let mut is_done = true;
             if !edits.is_empty()
                 && let Err(error) = self.commit(&own, origin, edits, revision).await
@@ -72,5 +80,5 @@ impl Followers {
     }
 }
 
-/// The least time between two searches through all rows.
+/// The least time between two searches.
 const PAUSE: Duration = Duration::from_secs(2);
