@@ -84,7 +84,7 @@ pub use host::{Host, HostFields, HostId, InvalidHostId};
 pub use host_lines::{RenderOptions, write_host};
 pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use labels::Labels;
-pub use localhost::is_localhost;
+pub use localhost::{is_localhost, is_loopback_name};
 pub use mass_deletion::DeletionGuard;
 pub use origin::{Origin, ReservedRequestId};
 pub use owner::{FollowedFrom, InvalidOwner, Owner, RecordSet};

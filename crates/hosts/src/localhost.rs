@@ -15,12 +15,18 @@ use crate::value::Hostname;
 /// Whether `name` is `localhost`, a name below it, or another name that operating systems give to their loopback address.
 pub fn is_localhost(name: &str) -> bool {
     let name = name.strip_suffix('.').unwrap_or(name);
-    is_below_localhost(name) || NAMES.iter().any(|own| name.eq_ignore_ascii_case(own))
+    is_below_localhost(name) || is_loopback_name(name)
+}
+
+/// Whether `name`, without a trailing dot, is one that operating systems give to their loopback address.
+pub fn is_loopback_name(name: &str) -> bool {
+    NAMES.iter().any(|own| name.eq_ignore_ascii_case(own))
 }
 
 fn is_below_localhost(name: &str) -> bool {
-    name.rsplit_once('.')
-        .is_some_and(|(_, last)| last.eq_ignore_ascii_case("localhost"))
+    const END: &[u8; 10] = b".localhost";
+    let end = name.as_bytes().last_chunk::<{ END.len() }>();
+    end.is_some_and(|end| end.eq_ignore_ascii_case(END))
 }
 
 impl HostFields {

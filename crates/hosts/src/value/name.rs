@@ -62,18 +62,18 @@ impl Hostname {
     /// # Errors
     /// [`InvalidHostname`] for a text that is not canonical.
     pub fn stored(text: &str) -> Result<Self, InvalidHostname> {
-        let upper = text.chars().find(char::is_ascii_uppercase);
-        let canonical = match upper {
-            Some(found) => Err(HostnameFault::Character { found }),
-            None => check(text),
-        };
-        canonical
+        check_stored(text)
             .map(|()| Self(text.into()))
             .map_err(|why| InvalidHostname {
                 input: shorten(text),
                 why,
                 suggestion: None,
             })
+    }
+
+    /// Whether [`Self::stored`] accepts `text`. It allocates nothing.
+    pub fn is_stored(text: &str) -> bool {
+        check_stored(text).is_ok()
     }
 
     /// The canonical text.
@@ -136,6 +136,16 @@ fn canonical(text: &str) -> Result<Hostname, HostnameFault> {
     let name = without_root(&mapped);
     check(name)?;
     Ok(Hostname(name.into()))
+}
+
+fn check_stored(text: &str) -> Result<(), HostnameFault> {
+    if is_plain(text) {
+        return Ok(());
+    }
+    match text.chars().find(char::is_ascii_uppercase) {
+        Some(found) => Err(HostnameFault::Character { found }),
+        None => check(text),
+    }
 }
 
 /// Whether a text is a canonical name, found by reading each byte once. Most names in files are: labels of lower case

@@ -255,7 +255,7 @@ impl<'a> Line<'a> {
             let (name, _) = record.split_once(". ")?;
             Self::Record { name, record }
         };
-        Hostname::stored(line.name()).is_ok().then_some(line)
+        Hostname::is_stored(line.name()).then_some(line)
     }
 
     /// The name that the line is about.

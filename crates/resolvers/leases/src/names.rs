@@ -362,7 +362,7 @@ impl<'a> Rules<'a> {
     /// The name of a node as one DNS label.
     fn node_label(&self, node: &str) -> String {
         let label = node.to_ascii_lowercase();
-        if !label.contains('.') && Hostname::stored(&label).is_ok() {
+        if !label.contains('.') && Hostname::is_stored(&label) {
             return label;
         }
         let member = self.input.members.iter().find(|(_, name)| *name == node);

@@ -230,7 +230,7 @@ pub(super) fn is_reverse(zone: &str) -> bool {
 
 /// Whether a zone that a node has reported is a name, and overlaps the domain of the key.
 fn is_for(key: &KeyName, zone: &str) -> bool {
-    (zone.is_empty() || Hostname::stored(zone).is_ok()) && key.overlaps(zone)
+    (zone.is_empty() || Hostname::is_stored(zone)) && key.overlaps(zone)
 }
 
 /// An open DNS port of the node; one on loopback only if it has no other.

@@ -132,7 +132,7 @@ pub(super) fn wildcards(view: &View) -> BTreeMap<String, Wildcard> {
 /// The name that the renewal of a certificate for `domain` reads in the public zone.
 pub fn public_challenge(domain: &str) -> Option<String> {
     let challenge = format!("_acme-challenge.{domain}");
-    (!is_private(domain) && Hostname::stored(&challenge).is_ok()).then_some(challenge)
+    (!is_private(domain) && Hostname::is_stored(&challenge)).then_some(challenge)
 }
 
 /// The records of `domain` with its wildcard. `None` if a zone answers the wildcard, or the domain needs other records.

@@ -92,7 +92,7 @@ pub fn denied_patterns<'a>(
     }
     denied.retain(|pattern| {
         let name = pattern.strip_prefix("*.").unwrap_or(pattern);
-        if ruled.contains(pattern) || Hostname::stored(name).is_err() {
+        if ruled.contains(pattern) || !Hostname::is_stored(name) {
             return false;
         }
         // dnsmasq takes the longest match that has more than an address.

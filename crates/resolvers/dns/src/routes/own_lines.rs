@@ -18,7 +18,6 @@ pub fn name_in_route(line: &str) -> Option<Hostname> {
 
 /// The same for the lines of [`super::directives::for_router`].
 pub fn name_in_directive(line: &str) -> Option<Hostname> {
-    let is_name = |text: &str| Hostname::stored(text).is_ok();
     let is_number = |text: &str| {
         text.parse::<u16>()
             .is_ok_and(|number| number.to_string() == text)
@@ -35,10 +34,15 @@ pub fn name_in_directive(line: &str) -> Option<Hostname> {
             return name_in_pattern(pattern);
         }
         ("txt-record", [_]) => true,
-        ("cname" | "ptr-record", [_, target]) => is_name(target),
-        ("mx-host", [_, target, preference]) => is_name(target) && is_number(preference),
+        ("cname" | "ptr-record", [_, target]) => Hostname::is_stored(target),
+        ("mx-host", [_, target, preference]) => {
+            Hostname::is_stored(target) && is_number(preference)
+        }
         ("srv-host", [_, target, port, priority, weight]) => {
-            is_name(target) && is_number(port) && is_number(priority) && is_number(weight)
+            Hostname::is_stored(target)
+                && is_number(port)
+                && is_number(priority)
+                && is_number(weight)
         }
         ("dns-rr", [_, kind, data]) => is_number(kind) && is_hex(data),
         _ => false,

@@ -1,6 +1,7 @@
 //! The lines that each kind of file can have. An error has the number of a line, and never its text.
 
 use std::io::{self, ErrorKind, Write};
+use std::mem;
 use std::net::{IpAddr, Ipv4Addr};
 
 use dns::local_data::{self, Line};
@@ -39,8 +40,7 @@ pub(super) fn copy(output: FileKind, content: Content<'_>, out: &mut dyn Write) 
 
 /// Whether no file may have `name`. One below `localhost` can be a host with a loopback address.
 pub fn is_localhost(name: &str) -> bool {
-    let name = name.trim_end_matches('.').to_ascii_lowercase();
-    hosts::is_localhost(&name) && !name.ends_with(".localhost")
+    hosts::is_loopback_name(name.trim_end_matches('.'))
 }
 
 struct Checker<'a> {
@@ -53,6 +53,23 @@ struct Checker<'a> {
     unfinished: Vec<u8>,
 }
 
+impl Checker<'_> {
+    /// Checks and writes whole lines.
+    fn accept(&mut self, lines: &[u8]) -> io::Result<()> {
+        let text = str::from_utf8(lines).map_err(|invalid| {
+            let valid = lines.iter().take(invalid.valid_up_to());
+            refusal(self.lines + valid.filter(|byte| **byte == b'\n').count() as u64 + 1)
+        })?;
+        for line in text.split_inclusive('\n') {
+            self.lines += 1;
+            if !is_permitted(self.output, self.lines, line) {
+                return Err(refusal(self.lines));
+            }
+        }
+        self.out.write_all(lines)
+    }
+}
+
 impl Write for Checker<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.bytes += bytes.len() as u64;
@@ -61,19 +78,15 @@ impl Write for Checker<'_> {
             let text = format!("the content has more than {bytes_max} bytes");
             return Err(io::Error::new(ErrorKind::InvalidData, text));
         }
-        for part in bytes.split_inclusive(|byte| *byte == b'\n') {
-            self.unfinished.extend_from_slice(part);
-            if !part.ends_with(b"\n") {
-                continue;
+        let last_break = bytes.iter().rposition(|byte| *byte == b'\n');
+        let (finished, rest) = bytes.split_at(last_break.map_or(0, |at| at + 1));
+        if !finished.is_empty() {
+            match mem::take(&mut self.unfinished).as_slice() {
+                [] => self.accept(finished)?,
+                begun => self.accept(&[begun, finished].concat())?,
             }
-            self.lines += 1;
-            let line = str::from_utf8(&self.unfinished);
-            if !line.is_ok_and(|line| is_permitted(self.output, self.lines, line)) {
-                return Err(refusal(self.lines));
-            }
-            self.out.write_all(&self.unfinished)?;
-            self.unfinished.clear();
         }
+        self.unfinished.extend_from_slice(rest);
         Ok(bytes.len())
     }
 
@@ -118,16 +131,24 @@ fn is_permitted(output: FileKind, number: u64, whole: &str) -> bool {
 
 /// A reader with a small buffer would take the end of a long comment for a new line.
 fn is_commented_host(line: &str) -> bool {
-    let (host, comment) = line.split_once(" # ").unwrap_or((line, ""));
-    line.len() <= RENDERED_LINE_BYTES_MAX && !comment.contains(breaks_a_line) && is_host(host)
+    let is_valid = match line.split_once('#') {
+        Some((host, comment)) => {
+            comment.starts_with(' ')
+                && !comment.contains(breaks_a_line)
+                && host.strip_suffix(' ').is_some_and(is_host)
+        }
+        None => is_host(line),
+    };
+    is_valid && line.len() <= RENDERED_LINE_BYTES_MAX
 }
 
 fn is_host(line: &str) -> bool {
-    let Some((address, names)) = line.split_once(' ') else {
+    // With a single character as the pattern, each short word would cost a call of `memchr`.
+    let Some((address, names)) = line.split_once([' ']) else {
         return false;
     };
-    let is_name = |name| !is_localhost(name) && Hostname::stored(name).is_ok();
-    address.parse::<IpAddr>().is_ok() && names.split(' ').all(is_name)
+    let is_name = |name| !is_localhost(name) && Hostname::is_stored(name);
+    address.parse::<IpAddr>().is_ok() && names.split([' ']).all(is_name)
 }
 
 /// A short comment, which is no marker of a block.
@@ -171,9 +192,7 @@ fn is_record(record: &str) -> bool {
     };
     let is_data = match *data {
         ["A" | "AAAA", address] => address.parse::<IpAddr>().is_ok(),
-        ["PTR", target] => target
-            .strip_suffix('.')
-            .is_some_and(|name| Hostname::stored(name).is_ok()),
+        ["PTR", target] => target.strip_suffix('.').is_some_and(Hostname::is_stored),
         [kind, r"\#", length, digits] => {
             kind.strip_prefix("TYPE").is_some_and(is_number)
                 && *length == (digits.len() / 2).to_string()

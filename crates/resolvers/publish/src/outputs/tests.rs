@@ -77,6 +77,10 @@ fn a_setting_and_an_answer_for_localhost_are_refused() {
         ),
         (FileKind::Hosts, &long_comment),
         (FileKind::Hosts, "10.0.0.7 nas.lan"),
+        (FileKind::Hosts, "10.0.0.7 nas.lan# a\n"),
+        (FileKind::Hosts, "10.0.0.7 nas.lan #a\n"),
+        (FileKind::Hosts, "10.0.0.7 NAS.lan\n"),
+        (FileKind::Hosts, "10.0.0.7 ip6-loopback # a\n"),
         (FileKind::Leases, "# BEGIN router-hosts\n"),
         (FileKind::Servers, "server=/localhost/10.0.0.7\n"),
         (FileKind::Servers, "server=/a.lan/1|w x\n"),
@@ -100,6 +104,19 @@ fn a_setting_and_an_answer_for_localhost_are_refused() {
         ),
     ] {
         assert!(!is_accepted(output, lines), "{output:?}: {lines}");
+    }
+}
+
+#[test]
+fn a_refusal_names_the_same_line_wherever_the_parts_end() {
+    let good = "10.0.0.7 nas.lan\n".as_bytes();
+    for bad in [b"10.0.0.8 n\xe4s.lan\n".as_slice(), b"10.0.0.8 localhost\n"] {
+        let file = [good, good, bad, good].concat();
+        for size in 1..=file.len() {
+            let parts = Vec::from_iter(file.chunks(size));
+            let refusal = check(FileKind::Leases, &parts).unwrap_err().to_string();
+            assert!(refusal.starts_with("line 3 "), "{size}: {refusal}");
+        }
     }
 }
 

@@ -204,7 +204,7 @@ impl Settings {
     pub fn owners_within(&self, name: &str) -> impl Iterator<Item = String> {
         self.records_within(name)
             .map(|record| canonical(LocalRecord::parse(record).name))
-            .filter(|owner| Hostname::stored(owner).is_ok())
+            .filter(|owner| Hostname::is_stored(owner))
     }
 
     /// Whether an empty zone at `name` would hide an answer of the user's lines.
