@@ -59,7 +59,7 @@ impl<'a> AdGuard<'a> {
             "clients": {"runtime_sources": {"whois": false, "rdns": false}},
         });
         machine.run(&format!(
-            "mkdir /run/disk/adguard; cd /run/disk/adguard; install /run/shared/{shared_name}/AdGuardHome .
+            "mkdir /run/disk/adguard-{ip}; cd /run/disk/adguard-{ip}; install /run/shared/{shared_name}/AdGuardHome .
             echo '{settings}' >settings; echo {PASSWORD} >password; echo admin:{PASSWORD} >/run/login
             cp \"$(command -v dnsmasq)\" upstream
             setsid {wrapper} sh -c './upstream -C /dev/null -x $PWD/pid -u nobody -zRh -a 127.0.0.1 -p 54 --address=/#/
@@ -360,6 +360,39 @@ fn the_names_that_stay_local_are_named_and_a_cname_is_edited_like_a_host() {
 }
 
 #[test]
+fn an_exception_from_a_shared_wildcard_is_named_until_each_instance_has_it() {
+    let machine = Machine::boot();
+    let attic = AdGuard::start(&machine, "127.0.0.1", "", false);
+    attic.edit("add", &["*.home.example.com 10.0.0.9"]);
+    machine.run(&format!("{INIT} --entries follow"));
+    let cellar = AdGuard::in_shed(&machine);
+    let invitation = machine.json("router-hosts cluster invite");
+    machine.run(&format!(
+        r#"cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:50062 --dir cellar --no-service
+        printf '%s\n' '[resolver]' 'address = "192.168.1.3:53"' '[[shared_rewrites]]' 'url = "http://192.168.1.3:8081"' \
+            'login_file = "/run/login"' 'is_resolver = true' >>cellar/node.toml
+        chmod 600 /run/login
+        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &"#,
+        invitation["token"]
+    ));
+    cellar.answers("plex.home.example.com", "10.0.0.9");
+
+    let status = "router-hosts status -f table";
+    attic.edit("add", &["plex.home.example.com A"]);
+    machine.until(&format!(
+        "{status} | grep -A1 'lacks (plex.home.example.com)' | grep 'must be in each AdGuard Home'"
+    ));
+
+    cellar.edit("add", &["plex.home.example.com A"]);
+    machine.until(&lacks(status, "'that the cluster lacks'"));
+    for adguard in [attic, cellar] {
+        let exception = format!("dig @{} +tcp plex.home.example.com", adguard.ip);
+        machine.run(&lacks(&exception, "10.0.0.9"));
+        adguard.answers("tv.home.example.com", "10.0.0.9");
+    }
+}
+
+#[test]
 fn a_failed_login_names_a_wrong_path_and_a_block() {
     let machine = Machine::boot();
     AdGuard::start(&machine, "127.0.0.1", "", true);
@@ -377,7 +410,7 @@ fn a_failed_login_names_a_wrong_path_and_a_block() {
         &format!("{FOLLOW} {LOGIN} --url {url}"),
         &["blocks logins from this address for 15 min"],
     );
-    machine.run(&lacks("cat /run/disk/adguard/log", "retrieving"));
+    machine.run(&lacks("cat /run/disk/adguard-*/log", "retrieving"));
 }
 
 #[test]
