@@ -61,7 +61,9 @@ impl Followers {
                 let changed = hosts.changed_since(&clean);
                 let rows = changed.iter().filter_map(|change| change.after.as_ref());
                 let edits = following::release_among(rows, |name| name == owner.as_str());
-                (if edits.is_empty() { hosts } else { clean }, edits)
+                // The other state is dropped on this thread, because it can be large.
+                let clean = if edits.is_empty() { hosts } else { clean };
+                (clean, edits)
             };
             let edits;
             (clean, edits) = run_blocking(self.handles.work, find).await?;
